@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SourceRulesTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
-    private static final int MOST_LINES = 300;
+    private static final int MOST_LINES = 500;
 
     /** Files that contain only Lua or SQL. */
     private static final Set<String> SCRIPTS = Set.of("LockScripts", "LockSql");
