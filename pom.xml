@@ -37,6 +37,7 @@
     <module>tools/lock-tck-all</module>
     <module>tools/lock-command</module>
     <module>tools/lock-cli</module>
+    <module>tools/lock-checks</module>
     <module>tools/lock-bench</module>
     <module>examples/recipes</module>
   </modules>

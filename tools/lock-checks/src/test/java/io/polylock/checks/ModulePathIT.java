@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.cli;
+package io.polylock.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,6 +47,10 @@ class ModulePathIT {
             ".*(lock-(cli|command|servers|tck).*|test-classes|classes|embedded-.*|testcontainers.*|docker-java.*"
                     + "|duct-tape.*|junit.*|assertj.*|archunit.*|annotations-[0-9.]+\\.jar|commons-(compress|codec|io|lang3).*)");
 
+    /** The integrations and their libraries, which could load a module that a backend fails to require. */
+    private static final Pattern INTEGRATIONS = Pattern.compile(
+            ".*(spring|micrometer|shedlock|HdrHistogram|LatencyUtils|commons-logging|jakarta)[^/]*\\.jar");
+
     @TempDir
     private Path directory;
 
@@ -54,6 +58,7 @@ class ModulePathIT {
     void allBackendsWorkOnTheModulePath() throws Exception {
         String modulePath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !TOOLS.matcher(entry).matches())
+                .filter(entry -> !INTEGRATIONS.matcher(entry).matches())
                 .collect(Collectors.joining(File.pathSeparator));
         Path source = Files.writeString(directory.resolve("Application.java"), APPLICATION);
         Path output = directory.resolve("output");

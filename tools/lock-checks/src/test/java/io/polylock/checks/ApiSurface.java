@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.cli;
+package io.polylock.checks;
 
 import io.polylock.spi.LockBackendFactory;
 import io.polylock.tck.LockBackendTck;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.cli;
+package io.polylock.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -145,7 +145,7 @@ class ReadmeTest {
     }
 
     private static List<String> compiled(String snippet) throws IOException {
-        List<String> source = lines("tools/lock-cli/src/test/java/io/polylock/cli/ReadmeTest.java");
+        List<String> source = lines("tools/lock-checks/src/test/java/io/polylock/checks/ReadmeTest.java");
         List<String> fromStart = source.subList(trimmed(source).indexOf("// snippet: " + snippet) + 1, source.size());
         return fromStart.subList(0, trimmed(fromStart).indexOf("// end")).stream()
                 .map(line -> line.isBlank() ? "" : line.substring(8))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.cli;
+package io.polylock.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Compares the public API with the recorded one, so that code for an earlier version still compiles and runs. */
 class ApiSurfaceTest {
 
-    private static final String FILE = "tools/lock-cli/src/test/resources/api-surface.txt";
+    private static final String FILE = "tools/lock-checks/src/test/resources/api-surface.txt";
     private static final Path RECORD =
             Path.of(System.getProperty("polylock.root")).resolve(FILE);
     private static final String UPDATE = "polylock.api.update";
@@ -45,7 +45,7 @@ class ApiSurfaceTest {
 
         assertThat(added())
                 .as(
-                        "public API that %s does not list; the file gets it by: mvn test -pl tools/lock-cli -am"
+                        "public API that %s does not list; the file gets it by: mvn test -pl tools/lock-checks -am"
                                 + " -Dtest=ApiSurfaceTest -Dsurefire.failIfNoSpecifiedTests=false -D%s=true",
                         FILE, UPDATE)
                 .isEmpty();
