@@ -110,7 +110,7 @@ public final class PostgresFaults implements FaultInjector {
     @Override
     public void jumpClock(Duration offset) {
         if (server.hasMovableClock()) {
-            server.setClock(server.clockOffset().plus(offset));
+            server.lifecycle().jumpClock(offset);
         } else {
             FaultInjector.super.jumpClock(offset);
         }
@@ -160,14 +160,7 @@ public final class PostgresFaults implements FaultInjector {
     @Override
     public void heal() {
         connectionFaults.heal();
-        if (server.isKilled()) {
-            server.restart();
-        } else {
-            server.resume();
-        }
-        if (server.hasMovableClock()) {
-            server.setClock(Duration.ZERO);
-        }
+        server.lifecycle().heal();
         refusals.end();
     }
 

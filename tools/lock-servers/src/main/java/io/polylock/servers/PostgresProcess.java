@@ -19,22 +19,14 @@ import java.util.stream.LongStream;
 final class PostgresProcess implements ServerProcess {
 
     /*
-     * The shell is the parent of the postmaster and sends all signals, see RedisProcess. It stops the postmaster before
-     * it lists the children, so that no child starts or ends meanwhile.
+     * The shell stops the postmaster before it lists the children, so that no child starts or ends meanwhile.
      *
      * The children are killed by SIGKILL, which also ends stopped ones. The postmaster gets SIGQUIT, because after
      * SIGKILL its shared memory would stay in the kernel.
      */
     private static final String SUPERVISE =
             """
-            directory=$1
             cd "$directory" || exit
-            shift
-            start() {
-              "$@" </dev/null >"$directory/log" 2>&1 &
-              pid=$!
-              echo "$pid"
-            }
             children() {
               cat "/proc/$pid/task/$pid/children" 2>/dev/null ||
                 ps -A -o ppid= -o pid= | while read -r parent child; do
@@ -78,7 +70,6 @@ final class PostgresProcess implements ServerProcess {
             """;
 
     private static final Duration LIMIT = Duration.ofSeconds(10);
-    private static final String CLOCK = "clock";
     private static final int STATUS_LINE = 7;
     private static final Set<String> ANSWERING = Set.of("ready", "standby");
 
@@ -95,15 +86,11 @@ final class PostgresProcess implements ServerProcess {
             "full_page_writes=off");
 
     private final Path home;
-    private final Path directory;
-    private final CleanupShell cleanupShell;
-    private long pid;
+    private final Supervisor supervisor;
 
-    private PostgresProcess(Path home, Path directory, CleanupShell cleanupShell, long pid) {
+    private PostgresProcess(Path home, Supervisor supervisor) {
         this.home = home;
-        this.directory = directory;
-        this.cleanupShell = cleanupShell;
-        this.pid = pid;
+        this.supervisor = supervisor;
     }
 
     /**
@@ -123,7 +110,7 @@ final class PostgresProcess implements ServerProcess {
             PostgresAccount account = PostgresAccount.giveOwnership(directory);
             List<String> server = new ArrayList<>();
             if (preload.isPresent()) {
-                Path clock = directory.resolve(CLOCK);
+                Path clock = Supervisor.clockFile(directory);
                 ClockPreload.create(clock, offset);
                 PostgresAccount unused = PostgresAccount.giveOwnership(clock);
                 server.addAll(preload.get().command(clock));
@@ -134,12 +121,9 @@ final class PostgresProcess implements ServerProcess {
                     List.of("-D", data(directory).toString(), "-h", LocalPort.HOST, "-p", Integer.toString(port)));
             SETTINGS.forEach(setting -> server.addAll(List.of("-c", setting)));
             options.settings().forEach(setting -> server.addAll(List.of("-c", setting)));
-            List<String> arguments = new ArrayList<>(List.of(directory.toString()));
-            arguments.addAll(account.commandAsAccount(server));
             template.copyInto(directory, account);
-            CleanupShell cleanupShell = CleanupShell.start(SUPERVISE, arguments);
             return new PostgresProcess(
-                    template.home(), directory, cleanupShell, Long.parseLong(cleanupShell.readLine()));
+                    template.home(), Supervisor.start(SUPERVISE, directory, account.commandAsAccount(server)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -149,26 +133,18 @@ final class PostgresProcess implements ServerProcess {
         return directory.resolve(PostgresTemplate.DATA);
     }
 
-    /** The pid of the postmaster. */
-    long pid() {
-        return pid;
-    }
-
-    Path directory() {
-        return directory;
-    }
-
     @Override
-    public ProcessState state() {
-        return ProcessState.of(pid);
+    public Supervisor supervisor() {
+        return supervisor;
     }
 
     @Override
     public boolean isReady() {
         try {
-            List<String> lines = Files.readAllLines(data(directory).resolve("postmaster.pid"), StandardCharsets.UTF_8);
+            List<String> lines =
+                    Files.readAllLines(data(supervisor.directory()).resolve("postmaster.pid"), StandardCharsets.UTF_8);
             return lines.size() > STATUS_LINE
-                    && lines.get(0).equals(Long.toString(pid))
+                    && lines.get(0).equals(Long.toString(supervisor.pid()))
                     && ANSWERING.contains(lines.get(STATUS_LINE).strip());
         } catch (NoSuchFileException notYet) {
             return false;
@@ -177,13 +153,13 @@ final class PostgresProcess implements ServerProcess {
         }
     }
 
-    /** Stops all processes (SIGSTOP), and returns when they are stopped. */
-    void pause() {
+    @Override
+    public void pause() {
         signalUntil("STOP", ProcessState.STOPPED);
     }
 
-    /** Continues all processes (SIGCONT), and returns when they run. */
-    void resume() {
+    @Override
+    public void resume() {
         signalUntil("CONT", ProcessState.RUNNING);
     }
 
@@ -197,44 +173,19 @@ final class PostgresProcess implements ServerProcess {
         signalUntil("ONE-CONT", backend, ProcessState.RUNNING);
     }
 
-    /** Moves the clock. The process must have been started with a movable clock. */
-    void setClock(Duration offset) {
-        ClockPreload.set(directory.resolve(CLOCK), offset);
-    }
-
     @Override
     public void kill() {
         long[] processes = processes().toArray();
-        order("END");
+        supervisor.order("END");
         // the shell cannot wait for grandchildren
         await("ended", () -> LongStream.of(processes).allMatch(each -> ProcessState.of(each) == ProcessState.ENDED));
-    }
-
-    @Override
-    public void startAgain() {
-        cleanupShell.writeLine("START");
-        pid = Long.parseLong(cleanupShell.readLine());
-    }
-
-    @Override
-    public String log() {
-        try {
-            return new String(Files.readAllBytes(directory.resolve("log")), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    @Override
-    public void end() {
-        cleanupShell.end();
     }
 
     /** Repeats the signal, because a child that was starting when the first one was sent has not received it. */
     private void signalUntil(String name, ProcessState expected) {
         await(expected.toString(), () -> {
-            order(name);
-            requireAlive(pid);
+            supervisor.order(name);
+            requireAlive(supervisor.pid());
             return processes().allMatch(each -> isOrEnded(each, expected));
         });
     }
@@ -243,7 +194,7 @@ final class PostgresProcess implements ServerProcess {
         if (processes().skip(1).noneMatch(each -> each == backend)) {
             throw new IllegalArgumentException(backend + " is not a process of " + this);
         }
-        order(name + " " + backend);
+        supervisor.order(name + " " + backend);
         await(expected.toString(), () -> {
             requireAlive(backend);
             return ProcessState.of(backend) == expected;
@@ -270,13 +221,10 @@ final class PostgresProcess implements ServerProcess {
     /** The pids; that of the postmaster comes first. */
     private LongStream processes() {
         return LongStream.concat(
-                LongStream.of(pid),
-                ProcessHandle.of(pid).stream().flatMap(ProcessHandle::children).mapToLong(ProcessHandle::pid));
-    }
-
-    private void order(String line) {
-        cleanupShell.writeLine(line);
-        String unused = cleanupShell.readLine();
+                LongStream.of(supervisor.pid()),
+                ProcessHandle.of(supervisor.pid()).stream()
+                        .flatMap(ProcessHandle::children)
+                        .mapToLong(ProcessHandle::pid));
     }
 
     @Override

@@ -6,7 +6,6 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.IntSupplier;
@@ -22,29 +21,16 @@ public final class PostgresServer implements LockServer {
 
     private final PostgresServerOptions options;
     private final PostgresTemplate template;
-    private final int port;
     private final Optional<ClockPreload> clock;
-    private Duration clockOffset = Duration.ZERO;
-    private PostgresProcess process;
-    private Phase phase;
-
-    private enum Phase {
-        STARTED,
-        KILLED,
-        CLOSED
-    }
+    private final ServerLifecycle<PostgresProcess> lifecycle;
 
     private PostgresServer(
-            PostgresServerOptions options,
-            PostgresTemplate template,
-            Optional<ClockPreload> clock,
-            StartedServer<PostgresProcess> launched) {
+            PostgresServerOptions options, PostgresTemplate template, Optional<ClockPreload> clock, IntSupplier ports) {
         this.options = options;
         this.template = template;
         this.clock = clock;
-        this.port = launched.port();
-        this.process = launched.process();
-        this.phase = Phase.STARTED;
+        this.lifecycle = new ServerLifecycle<>(
+                "PostgreSQL", ports, (at, offset) -> PostgresProcess.start(at, template, options, clock, offset));
     }
 
     /**
@@ -87,20 +73,17 @@ public final class PostgresServer implements LockServer {
      */
     static PostgresServer start(
             IntSupplier ports, PostgresServerOptions options, Path home, Optional<ClockPreload> clock) {
-        PostgresTemplate template = PostgresTemplate.of(home);
-        StartedServer<PostgresProcess> launched = StartedServer.start(
-                ports, port -> PostgresProcess.start(port, template, options, clock, Duration.ZERO));
-        return new PostgresServer(options, template, clock, launched);
+        return new PostgresServer(options, PostgresTemplate.of(home), clock, ports);
     }
 
     /** The port of the server. It never changes. */
     public int port() {
-        return port;
+        return lifecycle.port();
     }
 
     @Override
     public String url() {
-        return urlAt(port);
+        return urlAt(port());
     }
 
     /** The URL of this server with another port, such as that of a proxy. */
@@ -118,7 +101,7 @@ public final class PostgresServer implements LockServer {
         Properties properties = new Properties();
         properties.setProperty("user", PostgresTemplate.ADMIN);
         properties.setProperty("password", template.adminPassword());
-        return DriverManager.getConnection(baseUrl(port), properties);
+        return DriverManager.getConnection(baseUrl(port()), properties);
     }
 
     private static String baseUrl(int port) {
@@ -130,8 +113,8 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized long pid() {
-        return started().pid();
+    public long pid() {
+        return lifecycle.pid();
     }
 
     /**
@@ -140,8 +123,8 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void pause() {
-        started().pause();
+    public void pause() {
+        lifecycle.withProcess(ServerProcess::pause);
     }
 
     /**
@@ -150,8 +133,8 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void resume() {
-        started().resume();
+    public void resume() {
+        lifecycle.withProcess(ServerProcess::resume);
     }
 
     /**
@@ -161,8 +144,8 @@ public final class PostgresServer implements LockServer {
      * @throws IllegalArgumentException if there is no such process
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void pause(long backend) {
-        started().pause(backend);
+    public void pause(long backend) {
+        lifecycle.withProcess(process -> process.pause(backend));
     }
 
     /**
@@ -172,8 +155,8 @@ public final class PostgresServer implements LockServer {
      * @throws IllegalArgumentException if there is no such process
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void resume(long backend) {
-        started().resume(backend);
+    public void resume(long backend) {
+        lifecycle.withProcess(process -> process.resume(backend));
     }
 
     /** Closes the connections of all clients. Clients can open new ones. */
@@ -198,11 +181,8 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is closed
      */
-    public synchronized void kill() {
-        if (phase != Phase.KILLED) {
-            started().kill();
-            phase = Phase.KILLED;
-        }
+    public void kill() {
+        lifecycle.kill();
     }
 
     /**
@@ -210,10 +190,8 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is not killed, or does not start; it is then still killed
      */
-    public synchronized void restart() {
-        requireKilled();
-        StartedServer.restart(process, port);
-        phase = Phase.STARTED;
+    public void restart() {
+        lifecycle.restart();
     }
 
     /**
@@ -221,25 +199,17 @@ public final class PostgresServer implements LockServer {
      *
      * @throws IllegalStateException if the server is not killed, or does not start; it is then still killed
      */
-    public synchronized void restartEmpty() {
-        requireKilled();
-        process.end();
-        process = StartedServer.start(
-                        () -> port, at -> PostgresProcess.start(at, template, options, clock, clockOffset))
-                .process();
-        phase = Phase.STARTED;
+    public void restartEmpty() {
+        lifecycle.restartEmpty();
     }
 
     @Override
-    public synchronized void close() {
-        if (phase != Phase.CLOSED) {
-            process.end();
-        }
-        phase = Phase.CLOSED;
+    public void close() {
+        lifecycle.close();
     }
 
-    synchronized boolean isKilled() {
-        return phase == Phase.KILLED;
+    ServerLifecycle<PostgresProcess> lifecycle() {
+        return lifecycle;
     }
 
     /** The options that the server was started with. */
@@ -247,41 +217,18 @@ public final class PostgresServer implements LockServer {
         return options;
     }
 
-    /** Returns true if {@link #setClock} works. */
+    /** Returns true if {@link ServerLifecycle#jumpClock} works. */
     boolean hasMovableClock() {
         return clock.isPresent();
     }
 
-    /** Sets the offset of the wall clock. A restart keeps it. {@link Duration#ZERO} ends it. */
-    synchronized void setClock(Duration offset) {
-        started().setClock(offset);
-        clockOffset = offset;
-    }
-
-    synchronized Duration clockOffset() {
-        return clockOffset;
-    }
-
     /** The directory with the files of the running server. */
-    synchronized Path directory() {
-        return started().directory();
+    Path directory() {
+        return lifecycle.directory();
     }
 
     @Override
     public String toString() {
-        return "PostgreSQL on " + LocalPort.HOST + ":" + port;
-    }
-
-    private void requireKilled() {
-        if (phase != Phase.KILLED) {
-            throw new IllegalStateException(this + " is " + phase + ", not KILLED");
-        }
-    }
-
-    private PostgresProcess started() {
-        if (phase != Phase.STARTED) {
-            throw new IllegalStateException(this + " is " + phase);
-        }
-        return process;
+        return lifecycle.toString();
     }
 }

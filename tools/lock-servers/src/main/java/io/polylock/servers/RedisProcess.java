@@ -3,7 +3,6 @@ package io.polylock.servers;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,19 +15,8 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 /** A redis-server process. */
 final class RedisProcess implements ServerProcess {
 
-    /*
-     * The shell is the parent of redis-server and sends all signals. The kernel reuses a pid only after the parent has
-     * waited for the process, so a signal cannot reach another process after a crash of the server.
-     */
     private static final String SUPERVISE =
             """
-            directory=$1
-            shift
-            start() {
-              "$@" </dev/null >"$directory/log" 2>&1 &
-              pid=$!
-              echo "$pid"
-            }
             end() {
               [ "$pid" ] || return
               kill -s KILL "$pid"
@@ -40,7 +28,7 @@ final class RedisProcess implements ServerProcess {
               case $order in
                 START) start "$@" ;;
                 KILL) end; echo killed ;;
-                *) kill -s "$order" "$pid" ;;
+                *) kill -s "$order" "$pid"; echo signalled ;;
               esac
             done
             end
@@ -48,23 +36,18 @@ final class RedisProcess implements ServerProcess {
             """;
 
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
-    private static final String CLOCK = "clock";
+    private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final int port;
     private final RedisServerOptions options;
     private final String binary;
-    private final Path directory;
-    private final CleanupShell cleanupShell;
-    private long pid;
+    private final Supervisor supervisor;
 
-    private RedisProcess(
-            int port, RedisServerOptions options, String binary, Path directory, CleanupShell cleanupShell, long pid) {
+    private RedisProcess(int port, RedisServerOptions options, String binary, Supervisor supervisor) {
         this.port = port;
         this.options = options;
         this.binary = binary;
-        this.directory = directory;
-        this.cleanupShell = cleanupShell;
-        this.pid = pid;
+        this.supervisor = supervisor;
     }
 
     /**
@@ -77,18 +60,16 @@ final class RedisProcess implements ServerProcess {
         try {
             Path directory = Files.createTempDirectory("polylock-redis-");
             Path config = Files.write(directory.resolve("redis.conf"), configLines(port, directory, options));
-            Path clock = directory.resolve(CLOCK);
+            Path clock = Supervisor.clockFile(directory);
             preload.ifPresent(used -> ClockPreload.create(clock, offset));
             String binary = preload.map(ClockPreload::binary).orElseGet(RedisBinary::command);
-            List<String> arguments = new ArrayList<>(List.of(directory.toString()));
-            arguments.addAll(preload.map(used -> used.command(clock)).orElse(List.of(binary)));
-            arguments.add(config.toString());
+            List<String> command =
+                    new ArrayList<>(preload.map(used -> used.command(clock)).orElse(List.of(binary)));
+            command.add(config.toString());
             if (options.isSentinel()) {
-                arguments.add("--sentinel");
+                command.add("--sentinel");
             }
-            CleanupShell cleanupShell = CleanupShell.start(SUPERVISE, arguments);
-            return new RedisProcess(
-                    port, options, binary, directory, cleanupShell, Long.parseLong(cleanupShell.readLine()));
+            return new RedisProcess(port, options, binary, Supervisor.start(SUPERVISE, directory, command));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -117,17 +98,9 @@ final class RedisProcess implements ServerProcess {
         return '"' + value.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    long pid() {
-        return pid;
-    }
-
-    Path directory() {
-        return directory;
-    }
-
     @Override
-    public ProcessState state() {
-        return ProcessState.of(pid);
+    public Supervisor supervisor() {
+        return supervisor;
     }
 
     /** Compares the pid in the answer, because the Redis of another program may have taken the port first. */
@@ -137,46 +110,35 @@ final class RedisProcess implements ServerProcess {
             options.password().ifPresent(password -> connection.ask("AUTH", password));
             List<String> info =
                     connection.ask("INFO").stream().flatMap(String::lines).toList();
-            return info.contains("process_id:" + pid) && !info.contains("loading:1");
+            return info.contains("process_id:" + supervisor.pid()) && !info.contains("loading:1");
         } catch (JedisConnectionException | IllegalStateException notReady) {
             return false;
         }
     }
 
-    /** Sends a signal, with a name as in {@code kill -s}. Does not wait until it has arrived. */
-    void signal(String name) {
-        cleanupShell.writeLine(name);
-    }
-
-    /** Moves the clock. The process must have been started with a movable clock. */
-    void setClock(Duration offset) {
-        ClockPreload.set(directory.resolve(CLOCK), offset);
+    @Override
+    public void pause() {
+        signal("STOP", ProcessState.STOPPED);
     }
 
     @Override
-    public void kill() {
-        cleanupShell.writeLine("KILL");
-        String unused = cleanupShell.readLine();
+    public void resume() {
+        signal("CONT", ProcessState.RUNNING);
     }
 
-    @Override
-    public void startAgain() {
-        cleanupShell.writeLine("START");
-        pid = Long.parseLong(cleanupShell.readLine());
-    }
-
-    @Override
-    public String log() {
-        try {
-            return new String(Files.readAllBytes(directory.resolve("log")), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+    private void signal(String name, ProcessState expected) {
+        supervisor.order(name);
+        Await.within(LIMIT, () -> supervisor.state() == expected || supervisor.state() == ProcessState.ENDED);
+        ProcessState actual = supervisor.state();
+        if (actual != expected) {
+            throw new IllegalStateException(
+                    this + " on port " + port + " is " + actual + ", not " + expected + ", after SIG" + name);
         }
     }
 
     @Override
-    public void end() {
-        cleanupShell.end();
+    public void kill() {
+        supervisor.order("KILL");
     }
 
     @Override

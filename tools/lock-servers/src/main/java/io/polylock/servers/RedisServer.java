@@ -22,24 +22,14 @@ public final class RedisServer implements LockServer {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final RedisServerOptions options;
-    private final int port;
     private final Optional<ClockPreload> clock;
-    private Duration clockOffset = Duration.ZERO;
-    private RedisProcess process;
-    private Phase phase;
+    private final ServerLifecycle<RedisProcess> lifecycle;
 
-    private enum Phase {
-        STARTED,
-        KILLED,
-        CLOSED
-    }
-
-    private RedisServer(RedisServerOptions options, int port, Optional<ClockPreload> clock, RedisProcess process) {
+    private RedisServer(RedisServerOptions options, Optional<ClockPreload> clock, IntSupplier ports) {
         this.options = options;
-        this.port = port;
         this.clock = clock;
-        this.process = process;
-        this.phase = Phase.STARTED;
+        this.lifecycle = new ServerLifecycle<>(
+                "redis-server", ports, (at, offset) -> RedisProcess.start(at, options, clock, offset));
     }
 
     /**
@@ -85,9 +75,7 @@ public final class RedisServer implements LockServer {
      * @param clock the library that moves its clock, if needed
      */
     static RedisServer start(IntSupplier ports, RedisServerOptions options, Optional<ClockPreload> clock) {
-        StartedServer<RedisProcess> launched =
-                StartedServer.start(ports, port -> RedisProcess.start(port, options, clock, Duration.ZERO));
-        return new RedisServer(options, launched.port(), clock, launched.process());
+        return new RedisServer(options, clock, ports);
     }
 
     /** The address of the server. */
@@ -97,12 +85,12 @@ public final class RedisServer implements LockServer {
 
     /** The port without TLS. It never changes. */
     public int port() {
-        return port;
+        return lifecycle.port();
     }
 
     @Override
     public String url() {
-        return urlAt(options.certificates().isPresent() ? LocalPort.companion(port) : port);
+        return urlAt(options.certificates().isPresent() ? LocalPort.companion(port()) : port());
     }
 
     /** The URL of this server with another port, such as that of a proxy. */
@@ -131,8 +119,8 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized long pid() {
-        return started().pid();
+    public long pid() {
+        return lifecycle.pid();
     }
 
     /**
@@ -141,8 +129,8 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void pause() {
-        signal("STOP", ProcessState.STOPPED);
+    public void pause() {
+        lifecycle.withProcess(ServerProcess::pause);
     }
 
     /**
@@ -151,8 +139,8 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is killed or closed
      */
-    public synchronized void resume() {
-        signal("CONT", ProcessState.RUNNING);
+    public void resume() {
+        lifecycle.withProcess(ServerProcess::resume);
     }
 
     /**
@@ -161,11 +149,8 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is closed
      */
-    public synchronized void kill() {
-        if (phase != Phase.KILLED) {
-            started().kill();
-            phase = Phase.KILLED;
-        }
+    public void kill() {
+        lifecycle.kill();
     }
 
     /**
@@ -174,10 +159,8 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is not killed, or does not start; it is then still killed
      */
-    public synchronized void restart() {
-        requireKilled();
-        StartedServer.restart(process, port);
-        phase = Phase.STARTED;
+    public void restart() {
+        lifecycle.restart();
     }
 
     /**
@@ -185,34 +168,27 @@ public final class RedisServer implements LockServer {
      *
      * @throws IllegalStateException if the server is not killed, or does not start; it is then still killed
      */
-    public synchronized void restartEmpty() {
-        requireKilled();
-        process.end();
-        process = StartedServer.start(() -> port, at -> RedisProcess.start(at, options, clock, clockOffset))
-                .process();
-        phase = Phase.STARTED;
+    public void restartEmpty() {
+        lifecycle.restartEmpty();
     }
 
     @Override
-    public synchronized void close() {
-        if (phase != Phase.CLOSED) {
-            process.end();
-        }
-        phase = Phase.CLOSED;
+    public void close() {
+        lifecycle.close();
     }
 
     /** Returns true if the server is neither killed nor closed nor paused. */
-    synchronized boolean isRunning() {
-        return phase == Phase.STARTED && process.state() == ProcessState.RUNNING;
+    boolean isRunning() {
+        return lifecycle.isRunning();
     }
 
-    synchronized boolean isKilled() {
-        return phase == Phase.KILLED;
+    ServerLifecycle<RedisProcess> lifecycle() {
+        return lifecycle;
     }
 
     /** Sends one command. See {@link RedisConnection#ask}. */
     List<String> ask(String... words) {
-        try (RedisConnection connection = new RedisConnection(port, LIMIT)) {
+        try (RedisConnection connection = new RedisConnection(port(), LIMIT)) {
             options.password().ifPresent(password -> connection.ask("AUTH", password));
             return connection.ask(words);
         }
@@ -242,50 +218,18 @@ public final class RedisServer implements LockServer {
         return options;
     }
 
-    /** Returns true if {@link #setClock} works. */
+    /** Returns true if {@link ServerLifecycle#jumpClock} works. */
     boolean hasMovableClock() {
         return clock.isPresent();
     }
 
-    /** Sets the offset of the wall clock. A restart keeps it. {@link Duration#ZERO} ends it. */
-    synchronized void setClock(Duration offset) {
-        started().setClock(offset);
-        clockOffset = offset;
-    }
-
-    synchronized Duration clockOffset() {
-        return clockOffset;
-    }
-
-    private void requireKilled() {
-        if (phase != Phase.KILLED) {
-            throw new IllegalStateException(this + " is " + phase + ", not KILLED");
-        }
-    }
-
     /** The directory with the files of the running server. */
-    synchronized Path directory() {
-        return started().directory();
+    Path directory() {
+        return lifecycle.directory();
     }
 
     @Override
     public String toString() {
-        return "redis-server on " + LocalPort.HOST + ":" + port;
-    }
-
-    private RedisProcess started() {
-        if (phase != Phase.STARTED) {
-            throw new IllegalStateException(this + " is " + phase);
-        }
-        return process;
-    }
-
-    private void signal(String name, ProcessState expected) {
-        started().signal(name);
-        Await.within(LIMIT, () -> process.state() == expected || process.state() == ProcessState.ENDED);
-        ProcessState actual = process.state();
-        if (actual != expected) {
-            throw new IllegalStateException(this + " is " + actual + ", not " + expected + ", after SIG" + name);
-        }
+        return lifecycle.toString();
     }
 }

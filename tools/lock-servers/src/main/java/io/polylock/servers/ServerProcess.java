@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.servers;
 
-/** A server process that can be killed and started again in the same directory, until {@link #end}. */
+/** The operations on a server process that differ between stores. Its {@link Supervisor} has the others. */
 interface ServerProcess {
 
-    ProcessState state();
+    Supervisor supervisor();
 
     /** Returns true if this process answers on its port. */
     boolean isReady();
 
-    /** The output of the process. */
-    String log();
+    /** Stops the server (SIGSTOP), and returns when it is stopped. */
+    void pause();
+
+    /** Continues the server (SIGCONT), and returns when it runs. */
+    void resume();
 
     /** Kills the process, and returns when it has ended. Its directory stays. */
     void kill();
-
-    /** Starts a killed server again, in its directory. */
-    void startAgain();
-
-    /** Kills the process if it runs, deletes its directory, and returns when that is done. */
-    void end();
 }

@@ -31,7 +31,7 @@ record StartedServer<P extends ServerProcess>(int port, P process) {
                 ready = becomesReady(process, port, startNanos);
             } finally {
                 if (!ready) {
-                    process.end();
+                    process.supervisor().end();
                 }
             }
             if (ready) {
@@ -44,19 +44,20 @@ record StartedServer<P extends ServerProcess>(int port, P process) {
     static void restart(ServerProcess process, int port) {
         long startNanos = System.nanoTime();
         do {
-            process.startAgain();
+            process.supervisor().startAgain();
         } while (!becomesReady(process, port, startNanos));
     }
 
     /** Waits until a process is ready. Returns false, after killing it, if another attempt may succeed. */
     private static boolean becomesReady(ServerProcess process, int port, long startNanos) {
         Duration left = LIMIT.minusNanos(System.nanoTime() - startNanos);
-        boolean inTime = Await.within(left, () -> process.state() == ProcessState.ENDED || process.isReady());
-        boolean ended = process.state() == ProcessState.ENDED;
+        boolean inTime =
+                Await.within(left, () -> process.supervisor().state() == ProcessState.ENDED || process.isReady());
+        boolean ended = process.supervisor().state() == ProcessState.ENDED;
         if (inTime && !ended) {
             return true;
         }
-        String log = process.log();
+        String log = process.supervisor().log();
         process.kill();
         if (!inTime || !isTemporary(log)) {
             throw new IllegalStateException(process + " on port " + port
