@@ -2,11 +2,13 @@
 package io.polylock.checks;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +60,10 @@ class ArchitectureTest {
     /** Types for the status of nodes, which only a quorum has. */
     private static final Set<String> NODE_STATUS =
             Set.of("io.polylock.redlock.NodeStatus", "io.polylock.redlock.RedlockListener");
+
+    /** The types that Redisson offers to applications. Any release may change its other types. */
+    private static final Pattern REDISSON_API = Pattern.compile(
+            "org\\.redisson\\.((api|config|client\\.codec)\\..*|.*Exception|client\\.(Default)?NettyHook)");
 
     @Test
     void theApiNeedsTheJdkAlone() {
@@ -130,15 +137,14 @@ class ArchitectureTest {
                     .arePublic()
                     .and()
                     .areTopLevelClasses()
-                    .should()
-                    .beAssignableTo(describe(
+                    .should(be(describe(
                             "a backend, a factory, a record named ...Options, for protected data, or for the status of nodes",
                             shown -> shown.isAssignableTo(LockBackend.class)
                                     || shown.isAssignableTo(LockBackendFactory.class)
                                     || (shown.isRecord()
                                             && shown.getSimpleName().endsWith("Options"))
                                     || PROTECTED_SIDE.contains(shown.getName())
-                                    || NODE_STATUS.contains(shown.getName())))
+                                    || NODE_STATUS.contains(shown.getName()))))
                     .check(MAIN);
         }
     }
@@ -153,7 +159,30 @@ class ArchitectureTest {
                         || shown.isEnum() // its constants may have bodies, but nobody else can
                         || (shown.getPackageName().equals(KIT)
                                 && shown.getModifiers().contains(JavaModifier.ABSTRACT)));
-        classes().that().arePublic().should().beAssignableTo(closed).check(MAIN);
+        classes().that().arePublic().should(be(closed)).check(MAIN);
+    }
+
+    @Test
+    void onlyListedClassesUseTheInternalsOfRedisson() {
+        Stream<String> users = MAIN.stream()
+                .filter(type ->
+                        type.getDirectDependenciesFromSelf().stream().anyMatch(ArchitectureTest::isOnRedissonInternals))
+                .map(type -> type.getName().replaceFirst("\\$.*", ""));
+
+        assertThat(users)
+                .containsOnly(
+                        "io.polylock.redisson.BrokenConnections",
+                        "io.polylock.redisson.HandshakeMonitor",
+                        "io.polylock.redisson.RedissonInternals",
+                        "io.polylock.redisson.RedissonKeys",
+                        "io.polylock.redisson.ServerAddresses");
+    }
+
+    private static boolean isOnRedissonInternals(Dependency dependency) {
+        String target = dependency.getTargetClass().getBaseComponentType().getName();
+        return target.startsWith("org.redisson.")
+                && !REDISSON_API.matcher(target).matches()
+                && !dependency.getDescription().contains("<org.redisson.Redisson.create(");
     }
 
     @Test
