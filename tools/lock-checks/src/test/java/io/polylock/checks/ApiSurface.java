@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.checks;
 
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.polylock.micrometer.PolylockMetrics;
+import io.polylock.shedlock.PolylockLockProvider;
 import io.polylock.spi.LockBackendFactory;
+import io.polylock.spring.Locked;
 import io.polylock.tck.LockBackendTck;
 import java.io.IOException;
+import java.lang.annotation.Retention;
+import java.lang.annotation.Target;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
 import java.lang.module.ModuleReader;
@@ -11,6 +18,7 @@ import java.lang.module.ModuleReference;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Member;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.net.URI;
 import java.nio.file.Path;
@@ -29,7 +37,7 @@ import java.util.stream.Stream;
 
 /**
  * Lists the public API of the published modules: a sorted line for each module directive, type, supertype and member.
- * Enum constants have their position, and constants their value.
+ * Enum constants have their position, constants their value, and elements of annotations their default.
  */
 final class ApiSurface {
 
@@ -53,13 +61,24 @@ final class ApiSurface {
                 lines.addAll(lines(type));
             }
         }
+        starterTypes().forEach(type -> lines.addAll(lines(type)));
         return lines;
     }
 
-    /** The modules of the test kit and of all backends, but not the tools. */
+    /** The starter has no module descriptor, so all its packages count. */
+    private static Stream<Class<?>> starterTypes() {
+        return new ClassFileImporter()
+                .importPackagesOf(Locked.class).stream()
+                        .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC)
+                                || type.getModifiers().contains(JavaModifier.PROTECTED))
+                        .<Class<?>>map(type -> loaded(type.getName()))
+                        .filter(ApiSurface::isVisible);
+    }
+
+    /** The modules of the test kit, the backends and the integrations, but not the tools. */
     private static Set<ModuleReference> modules() {
         return Stream.concat(
-                        Stream.of(LockBackendTck.class),
+                        Stream.of(LockBackendTck.class, PolylockMetrics.class, PolylockLockProvider.class),
                         ServiceLoader.load(LockBackendFactory.class).stream().map(ServiceLoader.Provider::type))
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .map(location -> Path.of(URI.create(location.toString())))
@@ -112,6 +131,7 @@ final class ApiSurface {
         return Stream.of(
                         Stream.of(readable(type.toGenericString()).replaceFirst("^((public|protected) )", sealed)
                                 + components(type)),
+                        retentionAndTargets(type),
                         Stream.concat(
                                         Stream.ofNullable(type.getSuperclass())
                                                 .filter(parent -> !IMPLIED.contains(parent)),
@@ -134,6 +154,15 @@ final class ApiSurface {
                 .toList();
     }
 
+    private static Stream<String> retentionAndTargets(Class<?> type) {
+        return Stream.concat(
+                Stream.ofNullable(type.getAnnotation(Retention.class))
+                        .map(retention -> "retention " + retention.value()),
+                Stream.ofNullable(type.getAnnotation(Target.class))
+                        .flatMap(target -> Stream.of(target.value()))
+                        .map(target -> "target " + target));
+    }
+
     private static String components(Class<?> type) {
         return Stream.ofNullable(type.getRecordComponents())
                 .map(components -> Stream.of(components)
@@ -149,8 +178,18 @@ final class ApiSurface {
         String value = member instanceof Field field
                 ? value(field).map(known -> " = " + known).orElse("")
                 : "";
-        return readable(declared.replace(member.getDeclaringClass().getTypeName() + ".", ""))
+        String line = readable(declared.replace(member.getDeclaringClass().getTypeName() + ".", ""))
                 + value.replace("\n", "\\n");
+        // An element with a default does not count as abstract, because a new one breaks no use of the annotation.
+        return defaultValue(member)
+                .map(known -> line.replace(" abstract ", " ") + " default " + known)
+                .orElse(line);
+    }
+
+    private static Optional<String> defaultValue(Member member) {
+        return member instanceof Method method
+                ? Optional.ofNullable(method.getDefaultValue()).map(value -> Arrays.deepToString(new Object[] {value}))
+                : Optional.empty();
     }
 
     /** The value of a constant, because the compiler copies it into the classes of callers. */

@@ -8,20 +8,33 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Compares the public API with the recorded one, so that code for an earlier version still compiles and runs. */
+/**
+ * Compares everything public with the record, so that code, configurations, dashboards and scripts for an earlier version
+ * still work.
+ */
 class ApiSurfaceTest {
 
     private static final String FILE = "tools/lock-checks/src/test/resources/api-surface.txt";
     private static final Path RECORD =
             Path.of(System.getProperty("polylock.root")).resolve(FILE);
     private static final String UPDATE = "polylock.api.update";
+    private static final SortedSet<String> CURRENT = new TreeSet<>();
+
+    @BeforeAll
+    static void listEverythingPublic() throws IOException, ReflectiveOperationException {
+        CURRENT.addAll(ApiSurface.lines());
+        CURRENT.addAll(SpringSurface.lines());
+        CURRENT.addAll(MeterSurface.lines());
+        CURRENT.addAll(CommandSurface.lines());
+    }
 
     @Test
     void nothingPublicIsRemovedOrChanged() throws IOException {
         SortedSet<String> removed = recorded();
-        removed.removeAll(ApiSurface.lines());
+        removed.removeAll(CURRENT);
 
         assertThat(removed).as("lines of %s that are no longer true", FILE).isEmpty();
     }
@@ -56,7 +69,7 @@ class ApiSurfaceTest {
     }
 
     private static SortedSet<String> added() throws IOException {
-        SortedSet<String> added = ApiSurface.lines();
+        SortedSet<String> added = new TreeSet<>(CURRENT);
         added.removeAll(recorded());
         return added;
     }

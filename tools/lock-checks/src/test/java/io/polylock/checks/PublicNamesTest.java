@@ -65,6 +65,20 @@ class PublicNamesTest {
                         "<dependency><groupId>io.polylock</groupId><artifactId>" + artifact + "</artifactId>");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"lock-bench", "lock-cli", "lock-command", "lock-servers", "lock-tck-all"})
+    void everyToolHasItsCoordinates(String artifact) throws IOException {
+        assertThat(pom("tools/" + artifact))
+                .contains(
+                        "<parent><groupId>io.polylock</groupId>", "</parent><artifactId>" + artifact + "</artifactId>");
+    }
+
+    @Test
+    void theStarterHasItsModuleName() throws IOException {
+        assertThat(pom("integrations/lock-spring-boot-starter"))
+                .contains("<Automatic-Module-Name>io.polylock.spring</Automatic-Module-Name>");
+    }
+
     private static String pom(String module) throws IOException {
         return Files.readString(ROOT.resolve(module).resolve("pom.xml")).replaceAll("\\s", "");
     }
