@@ -34,7 +34,17 @@ interface Recorder {
         }
     }
 
+    /**
+     * A lease that the store lost before its end.
+     *
+     * @param period from the call that got the lease until the client noticed the loss
+     * @param message what the client observed
+     */
+    record EarlyLoss(Period period, String message) {}
+
     void recordAttempt(Attempt attempt);
+
+    void recordEarlyLoss(EarlyLoss loss);
 
     /** Records what a client knows about its lease. Replaces what it reported before. */
     void recordHold(int lock, Hold hold);

@@ -33,6 +33,7 @@ final class RecorderConnection implements Recorder {
     private enum Kind {
         ATTEMPTED,
         HELD,
+        LOST,
         ERROR,
         READ,
         WRITE
@@ -65,6 +66,11 @@ final class RecorderConnection implements Recorder {
                 Kind.HELD,
                 LongStream.concat(Arrays.stream(times), hold.tokens().stream().mapToLong(Long::longValue))
                         .toArray());
+    }
+
+    @Override
+    public void recordEarlyLoss(EarlyLoss loss) {
+        send(Kind.LOST + " " + joined(loss.period().fromNanos(), loss.period().untilNanos()) + " " + loss.message());
     }
 
     @Override
@@ -137,6 +143,10 @@ final class RecorderConnection implements Recorder {
                 recorder.recordHold(Math.toIntExact(numbers[0]), hold(numbers));
                 yield Optional.empty();
             }
+            case LOST -> {
+                recorder.recordEarlyLoss(earlyLoss(words[1].split(" ", 3)));
+                yield Optional.empty();
+            }
             case ERROR -> {
                 recorder.recordError(words[1]);
                 yield Optional.empty();
@@ -161,6 +171,10 @@ final class RecorderConnection implements Recorder {
     private static Attempt attempt(String[] words) {
         long[] numbers = numbers(words[1]);
         return new Attempt(Math.toIntExact(numbers[0]), Outcome.valueOf(words[0]), numbers[1], numbers[2], numbers[3]);
+    }
+
+    private static EarlyLoss earlyLoss(String[] words) {
+        return new EarlyLoss(new Period(Long.parseLong(words[0]), Long.parseLong(words[1])), words[2]);
     }
 
     private static Hold hold(long[] numbers) {

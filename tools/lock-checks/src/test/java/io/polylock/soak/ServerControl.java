@@ -3,6 +3,7 @@ package io.polylock.soak;
 
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
+import java.util.function.Consumer;
 
 /**
  * A server of any store, with the faults that it supports.
@@ -17,5 +18,14 @@ record ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, R
 
     static ServerControl of(PostgresServer server) {
         return new ServerControl(server.port(), server::pause, server::resume, server::kill, server::restart);
+    }
+
+    ServerControl reportingKillsTo(Consumer<Period> kills) {
+        Runnable reportedKill = () -> {
+            long from = System.nanoTime();
+            kill.run();
+            kills.accept(new Period(from, System.nanoTime()));
+        };
+        return new ServerControl(port, pause, resume, reportedKill, restart);
     }
 }

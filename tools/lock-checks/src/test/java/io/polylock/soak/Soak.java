@@ -46,6 +46,7 @@ record Soak(long seed, Duration length) {
             long until = System.nanoTime();
             workers.forEach(ProxiedWorker::askToEnd);
             workers.forEach(ProxiedWorker::awaitEnd);
+            store.dataLosses().forEach(reports::recordDataLoss);
             return new SoakResult(
                     reports,
                     pastFaults.stream()

@@ -17,7 +17,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 
 /**
  * Acquires random locks in all proxies that the API offers, and increments the counter of each. Writes also after its
@@ -37,7 +36,6 @@ final class SoakClient implements Runnable {
     private final Random random;
     private final CountDownLatch end;
     private final Recorder recorder;
-    private final Consumer<String> earlyLosses;
 
     /**
      * Creates a client.
@@ -45,22 +43,13 @@ final class SoakClient implements Runnable {
      * @param number its number
      * @param names the names of the locks
      * @param end counted down when the client should end
-     * @param earlyLosses gets a message for each lease that the store lost before its end
      */
-    SoakClient(
-            int number,
-            LockManager manager,
-            List<String> names,
-            long seed,
-            CountDownLatch end,
-            Recorder recorder,
-            Consumer<String> earlyLosses) {
+    SoakClient(int number, LockManager manager, List<String> names, long seed, CountDownLatch end, Recorder recorder) {
         this.number = number;
         this.locks = names.stream().map(name -> manager.lock(name).withTtl(TTL)).toList();
         this.random = new Random(seed + number);
         this.end = end;
         this.recorder = recorder;
-        this.earlyLosses = earlyLosses;
     }
 
     @Override
@@ -82,8 +71,7 @@ final class SoakClient implements Runnable {
         Optional<TrackedLease> holding = Optional.empty();
         try {
             holding = ask(chosen, wait)
-                    .map(lease -> new TrackedLease(
-                            number, invoked, System.nanoTime(), lease, recorder::recordError, earlyLosses));
+                    .map(lease -> new TrackedLease(number, invoked, System.nanoTime(), lease, recorder));
             outcome = holding.isPresent() ? Outcome.GRANTED : Outcome.CONTENDED;
         } catch (LockTimeoutException e) {
             outcome = Outcome.CONTENDED;

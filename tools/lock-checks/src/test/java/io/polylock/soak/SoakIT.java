@@ -50,7 +50,9 @@ class SoakIT {
             SoakResult soakResult = new Soak(SEED, LENGTH).on(store);
             System.out.println("soak of " + store.backend() + ", seed " + SEED + ": " + soakResult.summary());
             assertThat(soakResult.findings())
-                    .as("findings, times in nanoseconds, with these faults: %s", soakResult.faults())
+                    .as(
+                            "findings, times in nanoseconds, with the seed %s and these faults: %s",
+                            SEED, soakResult.faults())
                     .isEmpty();
         }
     }

@@ -22,6 +22,8 @@ final class SoakRecord implements Recorder {
     private final List<Map<HoldKey, Hold>> holds;
     private final Map<Integer, Long> askedLast = new HashMap<>();
     private final List<String> errors = new ArrayList<>();
+    private final List<EarlyLoss> earlyLosses = new ArrayList<>();
+    private final List<Period> dataLosses = new ArrayList<>();
     private final Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
     private final List<Attempt> slowAttempts = new ArrayList<>();
 
@@ -52,6 +54,23 @@ final class SoakRecord implements Recorder {
     @Override
     public synchronized void recordError(String what) {
         errors.add(what);
+    }
+
+    @Override
+    public synchronized void recordEarlyLoss(EarlyLoss loss) {
+        earlyLosses.add(loss);
+    }
+
+    /** Records that a node of a quorum lost its data. */
+    synchronized void recordDataLoss(Period period) {
+        dataLosses.add(period);
+    }
+
+    /** The early losses of leases during which no node lost its data, and with it one of the copies of the lease. */
+    synchronized List<EarlyLoss> unexplainedLosses() {
+        return earlyLosses.stream()
+                .filter(loss -> dataLosses.stream().noneMatch(loss.period()::overlaps))
+                .toList();
     }
 
     @Override

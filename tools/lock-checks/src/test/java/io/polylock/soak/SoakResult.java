@@ -13,7 +13,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The result of a soak test. Immutable.
@@ -26,10 +25,10 @@ import java.util.stream.Stream;
 record SoakResult(SoakRecord reports, List<PastFault> faults, long fromNanos, long untilNanos) {
 
     /** The longest time without a grant of a lock while there is no fault. */
-    static final Duration PROGRESS = Duration.ofSeconds(30);
+    static final Duration PROGRESS = Duration.ofSeconds(20);
 
     /** The longest time beyond a wait, for a request on a busy machine. */
-    private static final Duration OVERTIME = Duration.ofSeconds(10);
+    private static final Duration OVERTIME = Duration.ofSeconds(3);
 
     /**
      * The number of holds that are compared with each other. Two overlapping holds with more holds between them would
@@ -40,12 +39,13 @@ record SoakResult(SoakRecord reports, List<PastFault> faults, long fromNanos, lo
     /** All errors. */
     List<String> findings() {
         List<String> all = new ArrayList<>(reports.errors());
+        reports.unexplainedLosses().forEach(loss -> all.add(loss.message()));
         historyErrors().forEach(finding -> all.add(finding.toString()));
         if (lostUpdates() > 0) {
             all.add("lost updates: " + lostUpdates());
         }
-        slowAttempts()
-                .filter(attempt -> attempt.overtimeNanos() > OVERTIME.toNanos())
+        reports.slowAttempts().stream()
+                .filter(attempt -> overtimeNanos(attempt) > OVERTIME.toNanos())
                 .forEach(attempt -> all.add("a call returned long after its deadline: " + attempt));
         if (longestWithoutGrantNanos() > PROGRESS.toNanos()) {
             all.add("no client got a lock for " + longestWithoutGrantNanos() / 1_000_000 + " ms without a fault");
@@ -70,7 +70,11 @@ record SoakResult(SoakRecord reports, List<PastFault> faults, long fromNanos, lo
                 + ", lost updates " + lostUpdates()
                 + ", longest time without a grant or fault " + longestWithoutGrantNanos() / 1_000_000 + " ms"
                 + ", longest delay beyond a deadline "
-                + slowAttempts().mapToLong(Attempt::overtimeNanos).max().orElse(0) / 1_000_000 + " ms";
+                + reports.slowAttempts().stream()
+                                .mapToLong(this::overtimeNanos)
+                                .max()
+                                .orElse(0)
+                        / 1_000_000 + " ms";
     }
 
     private long lostUpdates() {
@@ -94,15 +98,13 @@ record SoakResult(SoakRecord reports, List<PastFault> faults, long fromNanos, lo
         return found;
     }
 
-    private Stream<Attempt> slowAttempts() {
-        return reports.slowAttempts().stream().filter(attempt -> !wasSuspended(attempt));
-    }
-
-    private boolean wasSuspended(Attempt attempt) {
-        return faults.stream()
-                .anyMatch(each -> each.fault().kind() == Fault.Kind.SUSPENSION
-                        && each.fromNanos() < attempt.returnedNanos()
-                        && each.untilNanos() > attempt.invokedNanos());
+    /** The time of a call beyond its wait, not counting the time in which a worker process was suspended. */
+    private long overtimeNanos(Attempt attempt) {
+        List<PastFault> suspensions = faults.stream()
+                .filter(each -> each.fault().kind() == Fault.Kind.SUSPENSION)
+                .toList();
+        return PastFault.nanosWithoutFault(
+                suspensions, attempt.invokedNanos() + attempt.waitNanos(), attempt.returnedNanos());
     }
 
     /** The longest time without a grant of a lock, not counting faults. */

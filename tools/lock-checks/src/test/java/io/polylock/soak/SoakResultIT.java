@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.soak;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockManager;
@@ -11,12 +12,16 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SoakResultIT {
 
@@ -55,6 +60,35 @@ class SoakResultIT {
                 .isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"90, 1", "150, 0", "210, 1"})
+    void anEarlyLossIsDetectedUnlessANodeLostItsDataDuringTheLease(long dataLossNanos, int findings) {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        new RecorderConnection(new PrintStream(line, false, UTF_8))
+                .recordEarlyLoss(new Recorder.EarlyLoss(new Period(100, 200), "a valid lease was lost"));
+        SoakRecord reports = new SoakRecord(1);
+        assertThat(RecorderConnection.forward(line.toString(UTF_8).strip(), reports))
+                .isEmpty();
+        assertThat(new SoakResult(reports, List.of(), 0, 1).findings()).containsExactly("a valid lease was lost");
+
+        reports.recordDataLoss(new Period(dataLossNanos, dataLossNanos + 1));
+
+        assertThat(new SoakResult(reports, List.of(), 0, 1).findings()).hasSize(findings);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT1S, 1", "PT3S, 0"})
+    void aSuspensionExplainsOnlyADelayOfItsOwnLength(Duration length, int findings) {
+        SoakRecord reports = new SoakRecord(1);
+        reports.recordAttempt(new Recorder.Attempt(
+                0, Recorder.Outcome.CONTENDED, 0, Duration.ofSeconds(5).toNanos(), 0));
+        PastFault suspension =
+                new PastFault(new Fault(Duration.ZERO, Fault.Kind.SUSPENSION, 0, 0, length), 0, length.toNanos());
+
+        assertThat(new SoakResult(reports, List.of(suspension), 0, 1).findings())
+                .hasSize(findings);
+    }
+
     @Test
     void anUpdateUnderARepeatedTokenIsLost() {
         SoakRecord reports = new SoakRecord(1);
@@ -74,7 +108,7 @@ class SoakResultIT {
         long from = System.nanoTime();
         try (LockManager manager = LockManager.of(backend, ManagerOptions.DEFAULTS)) {
             for (int number = 0; number < CLIENTS; number++) {
-                clients.add(new Thread(new SoakClient(number, manager, LOCKS, 0, end, reports, reports::recordError)));
+                clients.add(new Thread(new SoakClient(number, manager, LOCKS, 0, end, reports)));
             }
             clients.forEach(Thread::start);
             try {

@@ -13,6 +13,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -23,6 +24,7 @@ import java.util.function.BooleanSupplier;
  * @param nodes the servers
  * @param ofClients the faults of clients that the store supports
  * @param mayForget returns true if a server may lose its data now
+ * @param dataLosses gets the time of each kill that erases copies of leases
  * @param end stops the servers
  */
 record SoakStore(
@@ -31,6 +33,7 @@ record SoakStore(
         List<ServerControl> nodes,
         List<Fault.Kind> ofClients,
         BooleanSupplier mayForget,
+        List<Period> dataLosses,
         Runnable end)
         implements AutoCloseable {
 
@@ -70,12 +73,13 @@ record SoakStore(
                 List.of(new SentinelMaster(servers).node()),
                 List.of(Fault.Kind.SUSPENSION, Fault.Kind.DEATH),
                 () -> true,
+                List.of(),
                 servers::close);
     }
 
     /** A store that keeps its data when it is killed. */
     private static SoakStore persistent(String backend, LockServer server, String url, ServerControl control) {
-        return new SoakStore(backend, url, List.of(control), Fault.OF_CLIENTS, () -> true, server::close);
+        return new SoakStore(backend, url, List.of(control), Fault.OF_CLIENTS, () -> true, List.of(), server::close);
     }
 
     /**
@@ -86,12 +90,16 @@ record SoakStore(
         RedisQuorum quorum = RedisQuorum.start(QUORUM);
         String url = quorum.url() + "?maxSkew=500&maxTtl=" + SoakClient.TTL.toMillis();
         RedlockBackend status = (RedlockBackend) LockBackend.open(BackendUrl.parse(url));
+        List<Period> dataLosses = new CopyOnWriteArrayList<>();
         SoakStore store = new SoakStore(
                 "redlock",
                 url,
-                quorum.servers().stream().map(ServerControl::of).toList(),
+                quorum.servers().stream()
+                        .map(server -> ServerControl.of(server).reportingKillsTo(dataLosses::add))
+                        .toList(),
                 Fault.OF_CLIENTS,
                 () -> status.nodes(ANSWER_WITHIN).stream().allMatch(node -> node.state() == NodeStatus.State.UP),
+                dataLosses,
                 () -> {
                     status.close();
                     quorum.close();

@@ -14,7 +14,6 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Consumer;
 
 /**
  * A process with some clients and one manager. The first line of its input is the URL of the store. The other lines are
@@ -43,9 +42,6 @@ final class SoakWorker {
         Thread reader = new Thread(() -> read(in, recorder, end), "soak-input");
         reader.setDaemon(true);
         reader.start();
-        // A restart can erase one of the two copies of a lease in a quorum. The holder is notified in time, so this is
-        // not an error.
-        Consumer<String> earlyLosses = url.startsWith("redlock") ? loss -> {} : recorder::recordError;
         ManagerOptions options =
                 ManagerOptions.DEFAULTS.withLabel("soak worker " + number).withAnswerWithin(SoakClient.TTL);
         try (LockManager manager = LockManager.open(url, options)) {
@@ -53,8 +49,7 @@ final class SoakWorker {
             for (int i = 0; i < CLIENTS; i++) {
                 int client = number * CLIENTS + i;
                 clients.add(new Thread(
-                        new SoakClient(client, manager, names, seed, end, recorder, earlyLosses),
-                        "soak-client-" + client));
+                        new SoakClient(client, manager, names, seed, end, recorder), "soak-client-" + client));
             }
             clients.forEach(Thread::start);
             for (Thread client : clients) {

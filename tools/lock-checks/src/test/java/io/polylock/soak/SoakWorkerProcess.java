@@ -118,8 +118,8 @@ final class SoakWorkerProcess {
             } else {
                 remember(line);
             }
-        } catch (RuntimeException incomplete) {
-            remember(incomplete.toString()); // a killed process may leave an incomplete line
+        } catch (RuntimeException e) {
+            recorder.recordError("cannot process the line '" + line + "' of " + name() + ": " + e);
         }
     }
 

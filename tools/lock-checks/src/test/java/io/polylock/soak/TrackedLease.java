@@ -7,7 +7,6 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.tck.history.Hold;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 
 /** A lease, and what its holder knows about it. Thread-safe, because a loss is reported on another thread. */
 final class TrackedLease {
@@ -17,25 +16,17 @@ final class TrackedLease {
     private final long returnedNanos;
     private final Lease lease;
     private final long token;
-    private final Consumer<String> errors;
-    private final Consumer<String> earlyLosses;
+    private final Recorder recorder;
     private long validUntilNanos;
     private OptionalLong endedNanos = OptionalLong.empty();
 
-    TrackedLease(
-            int client,
-            long invokedNanos,
-            long returnedNanos,
-            Lease lease,
-            Consumer<String> errors,
-            Consumer<String> earlyLosses) {
+    TrackedLease(int client, long invokedNanos, long returnedNanos, Lease lease, Recorder recorder) {
         this.client = client;
         this.invokedNanos = invokedNanos;
         this.returnedNanos = returnedNanos;
         this.lease = lease;
         this.token = lease.fencingToken().orElseThrow();
-        this.errors = errors;
-        this.earlyLosses = earlyLosses;
+        this.recorder = recorder;
         this.validUntilNanos = returnedNanos;
         lease.onLost(this::lost);
     }
@@ -63,7 +54,7 @@ final class TrackedLease {
     /** Reports an error if the lease is still valid although its token was rejected. */
     void refused() {
         if (!lease.remaining().isZero()) {
-            errors.accept("a valid lease has an outdated token: " + hold());
+            recorder.recordError("a valid lease has an outdated token: " + hold());
         }
     }
 
@@ -83,13 +74,17 @@ final class TrackedLease {
         ReleaseOutcome outcome = lease.release();
         Hold last = hold();
         if (outcome == ReleaseOutcome.NOT_HELD && System.nanoTime() < last.validUntilNanos()) {
-            earlyLosses.accept("a valid lease was no longer in the store: " + last);
+            reportEarlyLoss("a valid lease was no longer in the store: " + last);
         }
     }
 
     private synchronized void lost(LossCause cause) {
         if (endedNanos.isEmpty() && end().endedNanos().getAsLong() < validUntilNanos) {
-            earlyLosses.accept("a valid lease was lost, " + cause + ": " + hold());
+            reportEarlyLoss("a valid lease was lost, " + cause + ": " + hold());
         }
+    }
+
+    private void reportEarlyLoss(String message) {
+        recorder.recordEarlyLoss(new Recorder.EarlyLoss(new Period(invokedNanos, System.nanoTime()), message));
     }
 }
