@@ -98,6 +98,8 @@
     <!-- -DskipTests leaves out the integration tests too -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
+    <!-- the tests of the tools run with -Pwide and -Pfull, or if they are selected by name -->
+    <skipToolTests>true</skipToolTests>
     <!-- what -Pwide runs: clusters and sentinels, searches through many schedules, the kit on wrong backends, and applications in several processes -->
     <test.wide>topology | search | mutants | applications</test.wide>
     <!-- what takes minutes runs with -Pfull, what needs root with -Proot -->
@@ -475,8 +477,7 @@
       <id>wide</id>
       <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
-        <skipTckJar>true</skipTckJar>
-        <skipCommandJar>true</skipCommandJar>
+        <skipToolTests>false</skipToolTests>
         <test.jvm>-XX:+TieredCompilation</test.jvm>
         <!-- most of these tests wait for a failover -->
         <test.forks>2</test.forks>
@@ -488,6 +489,7 @@
       <!-- everything, also what takes minutes: the larger searches -->
       <id>full</id>
       <properties>
+        <skipToolTests>false</skipToolTests>
         <excludedGroups>root</excludedGroups>
         <test.jvm>-XX:+TieredCompilation</test.jvm>
         <test.seconds>7200</test.seconds>
@@ -507,6 +509,35 @@
       <properties>
         <skipITs>true</skipITs>
         <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>selected-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <skipToolTests>false</skipToolTests>
+      </properties>
+    </profile>
+    <profile>
+      <id>selected-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <skipToolTests>false</skipToolTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- only the tests of lock-redisson, which has the rest of this profile -->
+      <id>redisson-3</id>
+      <properties>
+        <skipTests>true</skipTests>
       </properties>
     </profile>
     <profile>

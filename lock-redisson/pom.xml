@@ -76,12 +76,16 @@
     <profile>
       <!-- runs what was built against the newest Redisson on the older line -->
       <id>redisson-3</id>
+      <properties>
+        <skipTests>false</skipTests>
+      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
+              <reportsDirectory>${project.build.directory}/redisson-3-reports</reportsDirectory>
               <classpathDependencyExcludes>
                 <!-- of both lines, in versions of their own -->
                 <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>

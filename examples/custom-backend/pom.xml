@@ -84,5 +84,12 @@
         <skipTests>true</skipTests>
       </properties>
     </profile>
+    <profile>
+      <!-- the wide build of this repository does not repeat the tests of the default build -->
+      <id>wide</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
   </profiles>
 </project>

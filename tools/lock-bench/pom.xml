@@ -17,6 +17,10 @@
   <description>Compares the speed of lock implementations on real servers.</description>
 
   <properties>
+    <!-- -Pwide runs the tests of a tool, also those without a tag -->
+    <skipTests>${skipToolTests}</skipTests>
+    <groups/>
+    <test.forks>1</test.forks>
     <locale.check>OFF</locale.check>
     <!-- the versions that Spring Integration needs -->
     <spring.version>7.0.10</spring.version>

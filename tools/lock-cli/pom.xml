@@ -17,6 +17,10 @@
   <description>The command polylock: demo, test kit, and state of a quorum.</description>
 
   <properties>
+    <!-- -Pwide runs the tests of a tool, also those without a tag -->
+    <skipTests>${skipToolTests}</skipTests>
+    <groups/>
+    <test.forks>1</test.forks>
     <!-- each demo starts a server and five JVMs -->
     <test.threads>2</test.threads>
     <locale.check>OFF</locale.check>

@@ -17,6 +17,10 @@
   <description>The command polylock without test servers, to install: runs programs under a lock, shows and releases locks.</description>
 
   <properties>
+    <!-- -Pwide runs the tests of a tool, also those without a tag -->
+    <skipTests>${skipToolTests}</skipTests>
+    <groups/>
+    <test.forks>1</test.forks>
     <!-- each test starts JVMs -->
     <test.threads>3</test.threads>
     <locale.check>OFF</locale.check>

@@ -17,6 +17,9 @@
   <description>Starts real Redis and PostgreSQL servers for tests, the demo and benchmarks, and breaks them on demand.</description>
 
   <properties>
+    <!-- -Pwide runs the tests of a tool, also those without a tag -->
+    <skipTests>${skipToolTests}</skipTests>
+    <groups/>
     <!-- many forks, because the tests mostly wait for servers, and other modules are built after this one -->
     <test.forks>4</test.forks>
   </properties>

@@ -16,6 +16,13 @@
   <name>Polylock test kit to run</name>
   <description>The test kit as a command and as one jar, which tests the store at a URL.</description>
 
+  <properties>
+    <!-- -Pwide runs the tests of a tool, also those without a tag -->
+    <skipTests>${skipToolTests}</skipTests>
+    <groups/>
+    <test.forks>1</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.polylock</groupId>

@@ -13,11 +13,13 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A quorum of two Redis servers and a PostgreSQL server. */
 @Timeout(120)
+@Tag("topology")
 class MixedQuorumIT {
 
     private static final Duration TTL = Duration.ofSeconds(3);

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts an application on the module path. Its JVM loads only modules that the Polylock modules require, also for
  * client libraries without a module descriptor.
  */
+@Tag("applications")
 class ModulePathIT {
 
     private static final String APPLICATION =
