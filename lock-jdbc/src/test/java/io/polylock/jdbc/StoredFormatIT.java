@@ -3,19 +3,17 @@ package io.polylock.jdbc;
 
 import static io.polylock.jdbc.Format1Client.NAME;
 import static io.polylock.jdbc.Format1Client.OWNER;
+import static io.polylock.servers.testing.StoredFormatScenario.HOUR;
 import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.TestRequests.by;
-import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.BackendUrl;
-import io.polylock.spi.Holder;
-import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -23,10 +21,7 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,7 +36,6 @@ import org.postgresql.PGNotification;
 class StoredFormatIT {
 
     private static final String OTHER_OWNER = "fedcba9876543210fedcba9876543210";
-    private static final Duration HOUR = Duration.ofHours(1);
 
     private static PostgresServer server;
 
@@ -77,39 +71,20 @@ class StoredFormatIT {
 
     @Test
     void aLockHeldInFormat1IsRefusedAndItsHolderIsShown() {
-        format1.hold("1 hour", "1700000000000000");
-
-        assertThat(contended(backend.tryAcquire(fresh(NAME))).freeIn())
-                .hasValueSatisfying(StoredFormatIT::assertAnHour);
-
-        Inspection inspection = backend.feature(Inspection.class).orElseThrow();
-        Holder holder = inspection.inspect(new LockName(NAME), ANSWER_WITHIN).orElseThrow();
-        assertThat(holder)
-                .isEqualTo(new Holder(
-                        NAME,
-                        "01234567",
-                        Optional.of("worker-7"),
-                        holder.remaining(),
-                        OptionalLong.of(1_700_000_000_000_000L)));
-        assertThat(holder.remaining()).hasValueSatisfying(StoredFormatIT::assertAnHour);
-        assertThat(inspection.list(Optional.empty(), 10, ANSWER_WITHIN).holders())
-                .extracting(Holder::label)
-                .containsExactly(Optional.of("worker-7"));
+        scenario().assertRefusedAndHolderShown(token -> format1.hold("1 hour", token));
     }
 
     @Test
     void anExpiredLockOfFormat1IsGrantedWithALargerToken() {
-        format1.hold("-1 second", "4102444800000000");
-
-        assertThat(token(backend.tryAcquire(fresh(NAME)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> format1.hold("-1 second", token));
     }
 
     @Test
     void aLockReleasedInFormat1IsGrantedWithALargerToken() {
-        format1.hold("1 hour", "4102444800000000");
-        assertThat(format1.release(OWNER)).isEqualTo("t");
-
-        assertThat(token(backend.tryAcquire(fresh(NAME)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> {
+            format1.hold("1 hour", token);
+            assertThat(format1.release(OWNER)).isEqualTo("t");
+        });
     }
 
     @Test
@@ -150,15 +125,10 @@ class StoredFormatIT {
     }
 
     @Test
-    void aReleaseInFormat1WakesAWaitingClientOfThisVersion() throws InterruptedException {
-        format1.hold("1 hour", "1700000000000000");
-        RecordingSignalListener listener = new RecordingSignalListener();
-        watch(listener);
-        contended(backend.tryAcquire(fresh(NAME)));
+    void aReleaseInFormat1WakesAWaitingClientOfThisVersion() {
+        Runnable release = () -> assertThat(format1.release(OWNER)).isEqualTo("t");
 
-        assertThat(format1.release(OWNER)).isEqualTo("t");
-
-        assertThat(listener.awaitRelease()).isTrue();
+        scenario().assertWokenByRelease(token -> format1.hold("1 hour", token), release);
     }
 
     @Test
@@ -230,7 +200,7 @@ class StoredFormatIT {
                 .isEqualTo("CREATE UNIQUE INDEX polylock_pkey ON public.polylock USING btree (name)");
     }
 
-    private static void assertAnHour(Duration left) {
-        assertThat(left).isBetween(HOUR.minusMinutes(10), HOUR);
+    private StoredFormatScenario scenario() {
+        return new StoredFormatScenario(backend, NAME);
     }
 }

@@ -8,9 +8,10 @@ import static io.polylock.redis.Format1Client.NAME;
 import static io.polylock.redis.Format1Client.OWNER;
 import static io.polylock.redis.Format1Client.WAITING;
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.StoredFormatScenario.HOUR;
+import static io.polylock.servers.testing.StoredFormatScenario.assertAnHour;
 import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.TestRequests.by;
-import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,11 +19,9 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.BackendUrl;
-import io.polylock.spi.Holder;
-import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Memory;
 import io.polylock.spi.OwnerToken;
@@ -32,7 +31,6 @@ import io.polylock.spi.Vote;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,7 +52,6 @@ import redis.clients.jedis.util.SafeEncoder;
 class StoredFormatIT {
 
     private static final String INCARNATION_ID = "6ba7b810-9dad-11d1-80b4-00c04fd430c8";
-    private static final Duration HOUR = Duration.ofHours(1);
 
     private static RedisServer server;
     private static RedisClient redis;
@@ -89,40 +86,23 @@ class StoredFormatIT {
 
     @Test
     void aLockHeldInFormat1IsRefusedAndItsHolderIsShown() {
-        format1.hold(HOUR.toMillis(), "1700000000000000");
-
-        assertThat(contended(backend.tryAcquire(fresh(NAME))).freeIn())
-                .hasValueSatisfying(StoredFormatIT::assertAnHour);
-
-        Inspection inspection = backend.feature(Inspection.class).orElseThrow();
-        Holder holder = inspection.inspect(new LockName(NAME), ANSWER_WITHIN).orElseThrow();
-        assertThat(holder)
-                .isEqualTo(new Holder(
-                        NAME,
-                        "01234567",
-                        Optional.of("worker-7"),
-                        holder.remaining(),
-                        OptionalLong.of(1_700_000_000_000_000L)));
-        assertThat(holder.remaining()).hasValueSatisfying(StoredFormatIT::assertAnHour);
-        assertThat(inspection.list(Optional.empty(), 10, ANSWER_WITHIN).holders())
-                .extracting(Holder::label)
-                .containsExactly(Optional.of("worker-7"));
+        scenario().assertRefusedAndHolderShown(token -> format1.hold(HOUR.toMillis(), token));
     }
 
     @Test
     void anExpiredLockOfFormat1IsGrantedWithALargerToken() {
-        format1.hold(1, "4102444800000000");
-        until(ANSWER_WITHIN, () -> !redis.exists(LOCK));
-
-        assertThat(token(backend.tryAcquire(fresh(NAME)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> {
+            format1.hold(1, token);
+            until(ANSWER_WITHIN, () -> !redis.exists(LOCK));
+        });
     }
 
     @Test
     void aLockReleasedInFormat1IsGrantedWithALargerToken() {
-        format1.hold(HOUR.toMillis(), "4102444800000000");
-        assertThat(format1.release(OWNER)).isEqualTo(1L);
-
-        assertThat(token(backend.tryAcquire(fresh(NAME)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> {
+            format1.hold(HOUR.toMillis(), token);
+            assertThat(format1.release(OWNER)).isEqualTo(1L);
+        });
     }
 
     @Test
@@ -172,14 +152,9 @@ class StoredFormatIT {
 
     @Test
     void aReleaseInFormat1WakesAWaitingClientOfThisVersion() {
-        format1.hold(HOUR.toMillis(), "1700000000000000");
-        RecordingSignalListener listener = new RecordingSignalListener();
-        RecordingSignalListener.watch(backend, NAME, listener);
-        contended(backend.tryAcquire(fresh(NAME)));
+        Runnable release = () -> assertThat(format1.release(OWNER)).isEqualTo(1L);
 
-        assertThat(format1.release(OWNER)).isEqualTo(1L);
-
-        assertThat(listener.awaitRelease()).isTrue();
+        scenario().assertWokenByRelease(token -> format1.hold(HOUR.toMillis(), token), release);
     }
 
     /** The second text follows the mark in the keys of the companion and of the waiting clients. */
@@ -244,7 +219,7 @@ class StoredFormatIT {
         return backend.feature(QuorumMember.class).orElseThrow();
     }
 
-    private static void assertAnHour(Duration left) {
-        assertThat(left).isBetween(HOUR.minusMinutes(10), HOUR);
+    private StoredFormatScenario scenario() {
+        return new StoredFormatScenario(backend, NAME);
     }
 }

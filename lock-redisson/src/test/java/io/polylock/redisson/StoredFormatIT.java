@@ -6,8 +6,9 @@ import static io.polylock.redisson.Format1Client.COMPANION;
 import static io.polylock.redisson.Format1Client.LOCK;
 import static io.polylock.redisson.Format1Client.OWNER;
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.StoredFormatScenario.HOUR;
+import static io.polylock.servers.testing.StoredFormatScenario.assertAnHour;
 import static io.polylock.servers.testing.TestRequests.answered;
-import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,8 +16,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
-import io.polylock.spi.Holder;
-import io.polylock.spi.Inspection;
+import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -26,8 +26,6 @@ import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,7 +49,6 @@ import redis.clients.jedis.util.SafeEncoder;
 class StoredFormatIT {
 
     private static final String OTHER_OWNER = "fedcba98-7654-3210-fedc-ba9876543210:0";
-    private static final Duration HOUR = Duration.ofHours(1);
 
     /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -87,40 +84,23 @@ class StoredFormatIT {
 
     @Test
     void aLockHeldInFormat1IsRefusedAndItsHolderIsShown() {
-        format1.hold(HOUR.toMillis(), "1700000000000000");
-
-        assertThat(contended(backend.tryAcquire(fresh(LOCK))).freeIn())
-                .hasValueSatisfying(StoredFormatIT::assertAnHour);
-
-        Inspection inspection = backend.feature(Inspection.class).orElseThrow();
-        Holder holder = inspection.inspect(new LockName(LOCK), LIMIT).orElseThrow();
-        assertThat(holder)
-                .isEqualTo(new Holder(
-                        LOCK,
-                        "01234567",
-                        Optional.of("worker-7"),
-                        holder.remaining(),
-                        OptionalLong.of(1_700_000_000_000_000L)));
-        assertThat(holder.remaining()).hasValueSatisfying(StoredFormatIT::assertAnHour);
-        assertThat(inspection.list(Optional.empty(), 10, LIMIT).holders())
-                .extracting(Holder::label)
-                .containsExactly(Optional.of("worker-7"));
+        scenario().assertRefusedAndHolderShown(token -> format1.hold(HOUR.toMillis(), token));
     }
 
     @Test
     void anExpiredLockOfFormat1IsGrantedWithALargerToken() {
-        format1.hold(1, "4102444800000000");
-        until(LIMIT, () -> !redis.exists(LOCK));
-
-        assertThat(token(backend.tryAcquire(fresh(LOCK)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> {
+            format1.hold(1, token);
+            until(LIMIT, () -> !redis.exists(LOCK));
+        });
     }
 
     @Test
     void aLockReleasedInFormat1IsGrantedWithALargerToken() {
-        format1.hold(HOUR.toMillis(), "4102444800000000");
-        assertThat(format1.release(OWNER)).isEqualTo(1L);
-
-        assertThat(token(backend.tryAcquire(fresh(LOCK)))).isEqualTo(4_102_444_800_000_001L);
+        scenario().assertGrantedWithNextToken(token -> {
+            format1.hold(HOUR.toMillis(), token);
+            assertThat(format1.release(OWNER)).isEqualTo(1L);
+        });
     }
 
     @Test
@@ -163,19 +143,12 @@ class StoredFormatIT {
     }
 
     @Test
-    void aReleaseInFormat1WakesAWaitingClientOfThisVersion() throws InterruptedException {
-        format1.hold(HOUR.toMillis(), "1700000000000000");
-        RecordingSignalListener listener = new RecordingSignalListener();
-        try (ReleaseSignals.Subscription waiting = RecordingSignalListener.watch(backend, LOCK, listener)) {
-            assertThat(waiting).isNotNull();
-            contended(backend.tryAcquire(fresh(LOCK)));
+    void aReleaseInFormat1WakesAWaitingClientOfThisVersion() {
+        Runnable release = () -> assertThat(format1.release(OWNER))
+                .as("released, and one client received the signal")
+                .isEqualTo(2L);
 
-            assertThat(format1.release(OWNER))
-                    .as("released, and one client received the signal")
-                    .isEqualTo(2L);
-
-            assertThat(listener.awaitRelease()).isTrue();
-        }
+        scenario().assertWokenByRelease(token -> format1.hold(HOUR.toMillis(), token), release);
     }
 
     /** A name, its companion without the prefix, and its channel without the prefix. */
@@ -216,7 +189,7 @@ class StoredFormatIT {
         assertAnHour(Duration.ofMillis(redis.pttl(COMPANION)).minus(HOUR));
     }
 
-    private static void assertAnHour(Duration left) {
-        assertThat(left).isBetween(HOUR.minusMinutes(10), HOUR);
+    private StoredFormatScenario scenario() {
+        return new StoredFormatScenario(backend, LOCK);
     }
 }
