@@ -55,11 +55,10 @@ record ContendedWorkload(int clients, int threads, Duration time) implements Wor
         Histogram waits = new Histogram(3);
         clientResults.forEach(each -> waits.add(each.waits()));
 
-        if (grants.length == 1) {
-            results.add(this, candidate, Metric.GRANTS, all / seconds);
-        } else {
+        // The report compares the candidates by the first metric. Hand-offs show fairness, not throughput.
+        results.add(this, candidate, Metric.GRANTS, all / seconds);
+        if (grants.length > 1) {
             results.add(this, candidate, Metric.HAND_OFFS, handOffs / seconds);
-            results.add(this, candidate, Metric.GRANTS, all / seconds);
             results.add(this, candidate, Metric.JAIN, all * all / (grants.length * sumOfSquares(grants)));
             results.add(this, candidate, Metric.WAIT_P50, waits.getValueAtPercentile(50) / 1e6);
             results.add(this, candidate, Metric.WAIT_P99, waits.getValueAtPercentile(99) / 1e6);

@@ -20,10 +20,10 @@ record ResultCharts(Plan plan, Results results, Path directory) {
                     Metric.P50);
             chartWriter.bars(
                     "contended-" + storeType + ".svg",
-                    "16 threads compete for one lock on " + storeType.title() + ": hand-offs per second",
+                    "16 threads compete for one lock on " + storeType.title() + ": grants per second",
                     plan.contended(1, 16),
                     storeType,
-                    Metric.HAND_OFFS);
+                    Metric.GRANTS);
             chartWriter.bars(
                     "longest-wait-" + storeType + ".svg",
                     "4 JVMs of 8 threads compete for one lock on " + storeType.title()
@@ -37,7 +37,7 @@ record ResultCharts(Plan plan, Results results, Path directory) {
                     "scaling-" + scaling.name().toLowerCase(Locale.ROOT) + ".svg",
                     scaling.metric() == Metric.P50
                             ? "Acquiring and releasing a lock: p50 in microseconds"
-                            : "Hand-offs to another thread per second",
+                            : "Grants per second",
                     scaling.unit(),
                     scaling.candidates().stream()
                             .map(candidate -> new ChartWriter.Line(candidate, points(scaling, candidate)))

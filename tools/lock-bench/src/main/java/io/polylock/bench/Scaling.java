@@ -60,7 +60,7 @@ enum Scaling {
 
         @Override
         Metric metric() {
-            return Metric.HAND_OFFS;
+            return Metric.GRANTS;
         }
     };
 

@@ -22,8 +22,7 @@ record ServerCapacity(Plan plan, Results results) {
             if (locks.isPresent()) {
                 OptionalDouble renewals = perCoreSecond(plan.renewalCost(CostSize.NORMAL), candidate);
                 rows.add("| " + candidate.store().title() + ": " + candidate.title() + " | " + shown(locks, 1) + " | "
-                        + shown(renewals, RENEWAL_INTERVAL_SECONDS) + " | "
-                        + shown(waitingClients(candidate), 1) + " |");
+                        + shown(renewals, RENEWAL_INTERVAL_SECONDS) + " |");
             }
         }
         if (rows.isEmpty()) {
@@ -33,20 +32,13 @@ record ServerCapacity(Plan plan, Results results) {
                 "## What one server carries",
                 "",
                 "Each number is a limit by itself, if one core of the server is fully used for it. It is computed from the CPU"
-                        + " time for each lock, renewal or waiting client. Leases are renewed every 10 s. On PostgreSQL the"
-                        + " number of connections limits the waiting clients before the CPU does.",
+                        + " time for each lock or renewal. Leases are renewed every 10 s.",
                 "",
-                "| | locks per second | renewed leases | waiting clients |",
-                "|---|---:|---:|---:|"));
+                "| | locks per second | renewed leases |",
+                "|---|---:|---:|"));
         lines.addAll(rows);
         lines.add("");
         return lines;
-    }
-
-    /** From the largest number of clients that was measured, because a few need hardly any CPU time. */
-    private OptionalDouble waitingClients(Candidate candidate) {
-        OptionalDouble many = perCoreSecond(plan.waitingCost(CostSize.TENFOLD), candidate);
-        return many.isPresent() ? many : perCoreSecond(plan.waitingCost(CostSize.NORMAL), candidate);
     }
 
     private OptionalDouble perCoreSecond(Workload workload, Candidate candidate) {

@@ -54,9 +54,7 @@ class ReportTest {
         results.add(PLAN.lockCost(CostSize.NORMAL), Candidate.BLPOP, Metric.SERVER_CPU, 20);
 
         assertThat(new ServerCapacity(PLAN, results).table())
-                .contains(
-                        "| one Redis: Polylock | 25,000 | 2,000,000 |  |",
-                        "| one Redis: BLPOP on a list | 50,000 |  |  |");
+                .contains("| one Redis: Polylock | 25,000 | 2,000,000 |", "| one Redis: BLPOP on a list | 50,000 |  |");
     }
 
     @Test
