@@ -130,6 +130,7 @@ class AbandonedRequestsIT {
                     if (failure != null && failure.outcome() == Outcome.UNKNOWN) {
                         unknown.add(request);
                     } else if (failure != null) { // there was no connection within the time limit
+                        assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
                         assertThat(admin.ask("SELECT count(*) FROM public.polylock WHERE name = '"
                                         + request.name().value() + "'"))
                                 .as(failure.getMessage())

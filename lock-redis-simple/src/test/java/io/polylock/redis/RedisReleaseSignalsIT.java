@@ -42,6 +42,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.CommandArguments;
+import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
@@ -52,8 +53,8 @@ class RedisReleaseSignalsIT {
     private static final String KEY = "lock:" + NAME;
     private static final String WAITING = RedisKeys.waitingList(KEY);
 
-    /** All commands except INFO and PING, by which the client of this test reads the numbers and checks its idle connections. */
-    private static final String OF_BACKENDS = "(?!info:|ping:)[^:]+";
+    /** All commands except INFO, by which the client of this test reads the numbers. */
+    private static final String OF_BACKENDS = "(?!info:)[^:]+";
 
     private static RedisServer server;
     private static RedisClient redis;
@@ -68,7 +69,12 @@ class RedisReleaseSignalsIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        ConnectionPoolConfig pool = new ConnectionPoolConfig();
+        pool.setTestWhileIdle(false); // its PING would count as a command of a backend
+        redis = RedisClient.builder()
+                .hostAndPort(server.host(), server.port())
+                .poolConfig(pool)
+                .build();
     }
 
     @AfterAll

@@ -58,6 +58,9 @@ class RedissonClientIT {
     /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    /** Much shorter than the TTL and the waits, after which a timer that was left behind would end by itself. */
+    private static final Duration CLEANUP_LIMIT = Duration.ofSeconds(10);
+
     private RedisServer server;
     private RedissonClient client;
 
@@ -194,8 +197,8 @@ class RedissonClientIT {
                 }
             }
 
-            until(LIMIT, () -> subscriptions().isEmpty());
-            until(LIMIT, () -> pendingTimeouts() <= before + IDLE_TIMERS);
+            until(CLEANUP_LIMIT, () -> subscriptions().isEmpty());
+            until(CLEANUP_LIMIT, () -> pendingTimeouts() <= before + IDLE_TIMERS);
             assertThat(client.getKeys().countExists("name/0", "name/" + (names - 1), "waited/0"))
                     .isZero();
         }

@@ -60,7 +60,12 @@ class RedissonWatchdogIT {
 
             assertThat(lease.isHeld()).isTrue();
             assertThat(renewals()).as("tasks of the watchdog").isEmpty();
-            until(TTL.plus(Duration.ofSeconds(30)), () -> client.getKeys().countExists("leased") == 0);
+            until(TTL.plus(Duration.ofSeconds(30)), () -> {
+                assertThat(client.getLock("leased").remainTimeToLive())
+                        .as("the TTL of the record")
+                        .isLessThanOrEqualTo(TTL.toMillis());
+                return client.getKeys().countExists("leased") == 0;
+            });
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("from before the request to the end of the record")
                     .isGreaterThan(TTL.minus(WATCHDOG));

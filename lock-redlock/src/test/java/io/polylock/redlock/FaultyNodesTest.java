@@ -301,7 +301,8 @@ class FaultyNodesTest {
             }
         });
         RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
-        LockRequest held = request("held").withAnswerWithin(Duration.ofSeconds(20));
+        // the TTL outlasts the last wait, so that only a release can free the node
+        LockRequest held = request("held").withTtl(LIMIT.multipliedBy(2)).withAnswerWithin(Duration.ofSeconds(20));
         assertThat(backend.tryAcquire(held)).isInstanceOf(Acquisition.Granted.class);
         LockRequest other = acquire(backend, "other");
         eventually("the node is down", () -> events.contains("down"));

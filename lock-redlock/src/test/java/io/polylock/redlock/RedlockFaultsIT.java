@@ -181,7 +181,7 @@ class RedlockFaultsIT {
     }
 
     @Test
-    void locksWorkWithTwoHangingNodesWhichReleaseLateGrants() {
+    void locksWorkWithTwoHangingNodesWhichCountAgainAfterwards() {
         quorum.server(0).pause();
         quorum.server(2).pause();
         for (int i = 0; i < 20; i++) {
@@ -196,7 +196,7 @@ class RedlockFaultsIT {
         eventually(
                 "both nodes are up",
                 () -> events.stream().filter(line -> line.startsWith("up")).count() == 2);
-        eventually("late grants are released", () -> !isLocked(0) && !isLocked(2));
+        eventually("late grants are released or have expired", () -> !isLocked(0) && !isLocked(2));
         useLock();
     }
 
@@ -209,7 +209,7 @@ class RedlockFaultsIT {
             }
         }
         quorum.heal();
-        eventually("late grants are released", () -> !isLocked(1) && !isLocked(3));
+        eventually("late grants are released or have expired", () -> !isLocked(1) && !isLocked(3));
         useLock();
     }
 
@@ -283,7 +283,7 @@ class RedlockFaultsIT {
                 assertThat(backend.tryAcquire(request())).isInstanceOf(Acquisition.Contended.class);
                 assertThat(disconnected.release(held)).isEqualTo(Ownership.HELD);
                 ways.forEach(Way::letGo);
-                eventually("late grants are released", () -> !isLocked(0) && !isLocked(1));
+                eventually("late grants are released or have expired", () -> !isLocked(0) && !isLocked(1));
             }
             useLock();
         } finally {
@@ -296,18 +296,13 @@ class RedlockFaultsIT {
         String port = ":" + quorum.server(0).port();
         String url = "redlock://127.0.0.1" + port + ",localhost" + port + ",127.0.0.1:"
                 + quorum.server(1).port() + "?nodeDeadline=4000";
+        // Otherwise two different servers could grant the lock before both names of the first one have answered.
+        quorum.server(1).pause();
         try (LockBackend twice = LockBackend.open(BackendUrl.parse(url))) {
-            // Two different servers can grant a request before the third answer shows that one of them has two names.
-            eventually("the quorum is refused", () -> {
-                LockRequest request = request();
-                try {
-                    twice.tryAcquire(request);
-                    twice.release(request);
-                    return false;
-                } catch (LockBackendException e) {
-                    return e.outcome() == Outcome.REFUSED && e.toString().contains("are one store");
-                }
-            });
+            assertThatThrownBy(() -> twice.tryAcquire(request()))
+                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
+                            .isEqualTo(Outcome.REFUSED))
+                    .hasMessageContaining("are one store");
         }
     }
 }

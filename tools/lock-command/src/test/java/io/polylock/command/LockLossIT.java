@@ -23,6 +23,9 @@ class LockLossIT {
 
     private static final Duration TTL = Duration.ofSeconds(10);
 
+    /** Matches at most the TTL. */
+    private static final String TIME_LEFT = "([0-9]\\.[0-9]|10) s";
+
     /** Goes on after SIGTERM. */
     private static final String STUBBORN = "trap 'echo got TERM' TERM; echo $$; while :; do sleep 0.1; done";
 
@@ -49,7 +52,8 @@ class LockLossIT {
             assertThat(result.out()).contains("got TERM");
             assertThat(result.err())
                     .containsOnlyOnce("polylock: renewing lock 'backup' failed; ")
-                    .containsPattern("polylock: lock 'backup' was not renewed and ends in [0-9.]+ s; sends SIGTERM")
+                    .containsPattern(
+                            "polylock: lock 'backup' was not renewed and ends in [0-3]\\.[0-9] s; sends SIGTERM")
                     .contains("polylock: the command still runs; sends SIGKILL\n")
                     .doesNotContain("\tat ");
         }
@@ -68,7 +72,7 @@ class LockLossIT {
 
             String holder = "[^ ]+:" + running.pid();
             assertThat(polylock.run("ls").out())
-                    .matches("LOCK +HOLDER +TOKEN +TIME LEFT\nbackup +" + holder + " +[0-9]+ +[0-9.]+ s\n");
+                    .matches("LOCK +HOLDER +TOKEN +TIME LEFT\nbackup +" + holder + " +[0-9]+ +" + TIME_LEFT + "\n");
             assertThat(polylock.run("ls", "backup", "--json").out())
                     .matches("\\[\\{\"lock\": \"backup\", \"holder\": \"" + holder
                             + "\", \"token\": [0-9]+, \"millisLeft\": [0-9]+}]\n");
@@ -76,7 +80,7 @@ class LockLossIT {
             Result unanswered = polylock.run("release", "backup");
             assertThat(unanswered.code()).isEqualTo(1);
             assertThat(unanswered.out())
-                    .matches("lock 'backup' is held by " + holder + ", [0-9.]+ s left. Take it away\\? .*");
+                    .matches("lock 'backup' is held by " + holder + ", " + TIME_LEFT + " left. Take it away\\? .*");
             Running asked = polylock.start(builder -> {}, "release", "backup");
             asked.write("y\n");
             assertThat(asked.result().code()).isZero();

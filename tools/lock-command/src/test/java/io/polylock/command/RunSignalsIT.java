@@ -122,8 +122,8 @@ class RunSignalsIT {
     }
 
     @Test
-    void theCommandEndsAlsoIfPolylockIsKilled() {
-        Running running = polylock.start("run", "killed", "sh", "-c", "sleep 600 & echo $$ $!; wait")
+    void theCommandEndsBeforeItsLockIfPolylockIsKilled() throws InterruptedException {
+        Running running = polylock.start("run", "-t", "10s", "killed", "sh", "-c", "sleep 600 & echo $$ $!; wait")
                 .awaitOut("\n");
         String[] pids = running.out().strip().split(" ", -1);
         running.signal("KILL");
@@ -133,6 +133,9 @@ class RunSignalsIT {
                     .filter(RunningCommand::isRunning)
                     .isEmpty());
         }
+        assertThat(OTHER_HOST.lock("killed").tryAcquire())
+                .as("a lease for another host")
+                .isEmpty();
         assertThat(running.result().code()).isEqualTo(137);
     }
 }
