@@ -4,6 +4,7 @@ package io.polylock.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.spi.Acquisition;
@@ -245,7 +246,7 @@ class PostgresFaultsIT {
 
     @Test
     void breaksTheWayOfOneClient() {
-        try (Way way = faults.openWay();
+        try (Way way = openWay();
                 LockBackend near = way.backend();
                 LockBackend other = new Plain().open(server.url())) {
             assertThat(way.backend()).isSameAs(near);
@@ -268,6 +269,11 @@ class PostgresFaultsIT {
     void breaksNoServerButItsOwn() {
         assertThat(PostgresFaults.on(new ExternalServer(server.url()), new Plain()))
                 .isSameAs(FaultInjector.NONE);
+    }
+
+    /** Fails if the proxy does not see each operation of the client. The test kit would skip the test then. */
+    private static Way openWay() {
+        return assertDoesNotThrow(faults::openWay);
     }
 
     private static LockRequest request() {
@@ -310,7 +316,8 @@ class PostgresFaultsIT {
 
         @Override
         public Ownership renew(LockRequest request) {
-            throw new UnsupportedOperationException();
+            done("UPDATE polylock SET expires_at = now() + interval '60 seconds'");
+            return Ownership.HELD;
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.polylock.servers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.spi.Acquisition;
@@ -269,7 +270,7 @@ class RedisFaultsIT {
 
     @Test
     void breaksTheWayOfOneClient() {
-        try (Way way = faults.openWay();
+        try (Way way = openWay();
                 LockBackend near = way.backend();
                 LockBackend other = new Plain().open(server.url())) {
             assertThat(way.backend()).isSameAs(near);
@@ -301,7 +302,7 @@ class RedisFaultsIT {
 
     @Test
     void letsThroughWhatAnUnhealedLineHolds() {
-        try (Way way = faults.openWay();
+        try (Way way = openWay();
                 LockBackend near = way.backend()) {
             ask("SET", KEY, "mine");
             way.holdNextRequest();
@@ -326,6 +327,11 @@ class RedisFaultsIT {
             assertThatThrownBy(() -> RedisFaults.on(unprepared, new Plain()))
                     .isInstanceOf(IllegalArgumentException.class);
         }
+    }
+
+    /** Fails if the proxy does not see each operation of the client. The test kit would skip the test then. */
+    private static Way openWay() {
+        return assertDoesNotThrow(faults::openWay);
     }
 
     private static LockRequest request() {
@@ -355,7 +361,7 @@ class RedisFaultsIT {
         assertThat(Await.within(LIMIT, condition)).isTrue();
     }
 
-    /** A client with one connection, which waits for answers only when it acquires. */
+    /** A client with one connection, which does not wait for the release of {@link #NAME}, so that a test can hold it up. */
     private record Client(String url, RedisConnection connection) implements LockBackend {
 
         @Override
@@ -366,12 +372,16 @@ class RedisFaultsIT {
 
         @Override
         public Ownership renew(LockRequest request) {
-            throw new UnsupportedOperationException();
+            connection.ask("PEXPIRE", KEY, "60000");
+            return Ownership.HELD;
         }
 
         @Override
         public Ownership release(LockRequest request) {
             connection.send("DEL", KEY);
+            if (!request.name().equals(NAME)) {
+                connection.answer();
+            }
             return Ownership.HELD;
         }
 
