@@ -45,8 +45,8 @@ final class ApiSurface {
     private static final Pattern PACKAGE = Pattern.compile("\\b(java|io\\.polylock)\\.([a-z]+\\.)*(?=[A-Z])");
 
     /** Modifiers that do not matter to callers, or that differ between JDKs. */
-    private static final Pattern MODIFIER =
-            Pattern.compile("\\b(default|synchronized|(non-)?sealed|abstract(?= (static )?interface)|final(?= enum)) ");
+    private static final Pattern MODIFIER = Pattern.compile(
+            "\\b(default|synchronized|(non-)?sealed|abstract(?= (static )?((non-)?sealed )?interface)|final(?= enum)) ");
 
     private static final Set<String> OF_EVERY_OBJECT = Set.of("equals", "hashCode", "toString");
     private static final Set<Class<?>> IMPLIED = Set.of(Object.class, Record.class, Enum.class);
