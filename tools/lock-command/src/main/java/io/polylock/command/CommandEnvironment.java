@@ -2,6 +2,7 @@
 package io.polylock.command;
 
 import io.polylock.Lease;
+import java.util.List;
 import java.util.Map;
 
 /** The environment variables of a command that runs under a lock. */
@@ -31,5 +32,14 @@ final class CommandEnvironment {
                 environment.put(LOCALE, previous);
             }
         }
+    }
+
+    /** Returns the variables that only the command of this lease has; none without a fencing token, because stores share names. */
+    static List<String> identifying(Lease lease) {
+        return lease.fencingToken().isPresent()
+                ? List.of(
+                        NAME + "=" + lease.lockName(),
+                        TOKEN + "=" + lease.fencingToken().getAsLong())
+                : List.of();
     }
 }

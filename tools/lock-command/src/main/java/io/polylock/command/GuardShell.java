@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -36,14 +37,17 @@ final class GuardShell implements AutoCloseable {
      * Starts the shell.
      *
      * @param grace the time between SIGTERM and SIGKILL if this process is killed
+     * @param variables identify the command if this process is killed before {@link #watch}; see {@link CommandEnvironment#identifying}
      */
-    static GuardShell start(Duration grace) throws IOException {
+    static GuardShell start(Duration grace, List<String> variables) throws IOException {
         String seconds = String.format(Locale.ROOT, "%.3f", grace.toMillis() / 1e3 / STEPS);
-        return new GuardShell(
-                new ProcessBuilder("sh", "-c", script(), "polylock-guard", Integer.toString(STEPS), seconds)
-                        .redirectOutput(Redirect.DISCARD)
-                        .redirectError(Redirect.DISCARD)
-                        .start());
+        List<String> command =
+                new ArrayList<>(List.of("sh", "-c", script(), "polylock-guard", Integer.toString(STEPS), seconds));
+        command.addAll(variables);
+        return new GuardShell(new ProcessBuilder(command)
+                .redirectOutput(Redirect.DISCARD)
+                .redirectError(Redirect.DISCARD)
+                .start());
     }
 
     private static String script() throws IOException {

@@ -37,7 +37,7 @@ final class LockedCommand {
      * @throws InterruptedException if a signal arrived before the command started
      */
     int run(Lease lease) throws InterruptedException {
-        try (GuardShell guard = startGuard();
+        try (GuardShell guard = startGuard(lease);
                 RunningCommand running = signals.start(() -> RunningCommand.start(builder(lease), guard))) {
             LeaseWatch watch = new LeaseWatch(lease, ttl);
             if (!watch.awaitEnd(running.end())) {
@@ -62,9 +62,9 @@ final class LockedCommand {
         }
     }
 
-    private GuardShell startGuard() {
+    private GuardShell startGuard(Lease lease) {
         try {
-            return GuardShell.start(shorter(GRACE, ttl.dividedBy(4)));
+            return GuardShell.start(shorter(GRACE, ttl.dividedBy(4)), CommandEnvironment.identifying(lease));
         } catch (IOException e) {
             throw new CommandFailure(ExitCodes.RUN_FAILED, "needs the program sh: " + e.getMessage(), e);
         }

@@ -5,6 +5,7 @@
 #   hurry            the lease ends soon: no time is left between SIGTERM and SIGKILL
 #   end              the command has ended
 # $1 and $2: the number and the length of the pauses between SIGTERM and SIGKILL, in seconds
+# $3 and $4, if the lease has a fencing token: the two variables that identify it in the environment of the command
 
 # Ctrl-C reaches the whole process group.
 trap '' HUP INT QUIT TERM USR1
@@ -37,6 +38,13 @@ running() {
     done
 }
 
+# Prints the processes whose environment has both variables. Needs /proc.
+with_variables() {
+    for file in $(grep -lzxF -e "$1" /proc/[0-9]*/environ); do
+        ! grep -qzxF -e "$2" "$file" || basename "${file%/environ}"
+    done
+}
+
 while read -r word pids; do
     case $word in
         watch) command=$pids ;;
@@ -47,8 +55,13 @@ while read -r word pids; do
 done
 
 # The input has ended without "end": polylock was killed.
+if [ -z "$command" ] && [ $# = 4 ]; then
+    # polylock may have started the command without sending its process id. The command gets its environment a moment later.
+    sleep "$pause"
+    command=$(with_variables "$3" "$4")
+fi
 [ -n "$command" ] || exit 0
-left=$(tree "$command")
+left=$(tree $command)
 kill -s TERM $left
 while [ "$steps" -gt 0 ]; do
     left=$(running $left)

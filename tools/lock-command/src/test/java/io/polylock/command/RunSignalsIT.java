@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -125,15 +127,30 @@ class RunSignalsIT {
     void theCommandEndsBeforeItsLockIfPolylockIsKilled() throws InterruptedException {
         Running running = polylock.start("run", "-t", "10s", "killed", "sh", "-c", "sleep 600 & echo $$ $!; wait")
                 .awaitOut("\n");
-        String[] pids = running.out().strip().split(" ", -1);
         running.signal("KILL");
+
+        assertEndsBeforeItsLock(running, "killed");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theCommandEndsIfPolylockIsKilledWhileItStartsTheCommand() throws InterruptedException {
+        Running running = polylock.start(
+                        "run", "-t", "10s", "starting", "sh", "-c", "echo $$; kill -KILL $PPID; exec sleep 20")
+                .awaitOut("\n");
+
+        assertEndsBeforeItsLock(running, "starting");
+    }
+
+    private static void assertEndsBeforeItsLock(Running running, String lock) throws InterruptedException {
+        String[] pids = running.out().strip().split(" ", -1);
 
         for (String pid : pids) {
             Eventually.until(InstalledCommand.LIMIT, () -> ProcessHandle.of(Long.parseLong(pid))
                     .filter(RunningCommand::isRunning)
                     .isEmpty());
         }
-        assertThat(OTHER_HOST.lock("killed").tryAcquire())
+        assertThat(OTHER_HOST.lock(lock).tryAcquire())
                 .as("a lease for another host")
                 .isEmpty();
         assertThat(running.result().code()).isEqualTo(137);
