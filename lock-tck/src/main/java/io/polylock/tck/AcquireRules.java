@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -37,14 +38,14 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "ACQ-1 MUST grant a free lock to the first owner token that asks for it, and answer contended to every other owner token")
     void acq1_grantsAFreeLockToOneOwnerOnly() {
         LockBackend first = environment().backend();
         LockBackend second = environment().backend();
         for (String label : List.of("kit", "", "it's; \"--", "\uD83D\uDD12".repeat(255))) {
-            LockRequest owner =
-                    Requests.withLabel(environment().request(environment().newLockName(), TestTime.LONG_TTL), label);
+            LockRequest owner = Requests.withLabel(environment().request(freeLock(first), TestTime.LONG_TTL), label);
             int length = label.codePointCount(0, label.length());
 
             assertGranted(assertDoesNotThrow(
@@ -63,11 +64,12 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "ACQ-2 MUST change nothing when it answers contended, and MUST NOT report more time than is left of the holder's TTL")
     void acq2_contendedChangesNothing() {
         LockBackend backend = environment().backend();
-        String name = environment().newLockName();
+        String name = freeLock(backend);
         LockRequest holder = acquire(backend, name, TestTime.LONG_TTL);
         long start = time().nanos();
         String before = inspectedHolder(backend, holder.name());
@@ -104,11 +106,12 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("ACQ-3 MUST NOT grant a lock a second time to a thread that already holds it")
     void acq3_isNotReentrant() throws Exception {
         LockManager manager = environment().manager();
         DistributedLock lock =
-                environment().lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL);
+                environment().lockWithoutRenewal(manager, freeLock(environment().backend()), TestTime.LONG_TTL);
 
         try (Lease lease = assertAcquired(lock.tryAcquire())) {
             assertTrue(lock.tryAcquire().isEmpty(), "the thread that holds the lock acquired it again");
@@ -118,34 +121,37 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "ACQ-4 MUST answer a repeated request with the same owner token like the first: granted, with the same fencing token and a restarted TTL, and one release frees the lock")
     void acq4_aRepeatedRequestGetsTheSameAnswer() throws Exception {
         LockBackend backend = environment().backend();
-        time().repeatIfLate(() -> {
-            LockRequest request = environment().request(environment().newLockName(), time().ttl());
-            long start = time().nanos();
-            Acquisition.Granted first = assertGranted(backend.tryAcquire(request));
-            time().elapse(time().ttl().dividedBy(2));
-            long restarted = time().nanos();
-            Acquisition again = backend.tryAcquire(request);
-            time().requireWithin(start, time().ttl());
-            assertEquals(first, again, "a repeated request must be answered like the first one");
+        Duration ttl = time().ttl();
+        LockRequest request = environment().request(freeLock(backend), ttl);
+        long start = time().nanos();
+        Acquisition.Granted first = grantWithinTtl(backend, request);
+        time().elapse(ttl.dividedBy(2));
 
-            time().elapse(time().ttl().multipliedBy(3).dividedBy(4));
-            Acquisition other =
-                    backend.tryAcquire(environment().request(request.name().value(), time().ttl()));
-            Ownership released = backend.release(request);
-            Ownership secondRelease = backend.release(request);
-            time().requireWithin(restarted, time().ttl());
-            assertContended(other);
-            assertHeld(released);
-            assertEquals(Ownership.ABSENT, secondRelease, "the second release; the lock must not be counted twice");
-        });
+        long restarted = time().nanos();
+        assertEquals(
+                first,
+                time().observe(
+                                start,
+                                ttl,
+                                () -> backend.tryAcquire(request),
+                                again -> assertNoSmallerToken(first, again)),
+                "a repeated request must be answered like the first one");
+        time().elapse(ttl.multipliedBy(3).dividedBy(4));
 
-        LockRequest often = environment().request(environment().newLockName(), time().ttl());
+        LockRequest other = environment().request(request.name().value(), ttl);
+        assertContended(time().observe(restarted, ttl, () -> backend.tryAcquire(other)));
+        assertHeldWithin(restarted, ttl, () -> backend.release(request));
+        assertEquals(
+                Ownership.ABSENT, backend.release(request), "the second release; the lock must not be counted twice");
+
+        LockRequest often = environment().request(freeLock(backend), time().ttl());
         for (int i = 0; i < 10; i++) {
-            assertGranted(backend.tryAcquire(often));
+            grantWithinTtl(backend, often);
         }
         time().elapse(time().ttl().plus(ExpiryRules.GRACE));
         assertTrue(
@@ -154,7 +160,14 @@ abstract class AcquireRules extends RuleGroup {
                         + " after the end of the TTL that the last request restarted");
     }
 
+    private static void assertNoSmallerToken(Acquisition.Granted first, Acquisition later) {
+        if (later instanceof Acquisition.Granted granted) {
+            assertTrue(granted.fencingToken().orElse(0) >= first.fencingToken().orElse(0), later + " follows " + first);
+        }
+    }
+
     @Test
+    @OnEveryFreeLock
     @DisplayName("ACQ-5 MUST keep locks with different names separate")
     void acq5_locksWithDifferentNamesAreSeparate() {
         LockBackend backend = environment().backend();
@@ -165,6 +178,8 @@ abstract class AcquireRules extends RuleGroup {
         }
         String prefix = environment().newLockName();
         names.addAll(List.of(prefix + "Aa", prefix + "BB", prefix + "aa", prefix + "Aa "));
+
+        prepare(backend, names, environment().freeLock());
 
         List<LockRequest> held = names.stream()
                 .map(name -> acquire(backend, name, TestTime.LONG_TTL))
@@ -198,9 +213,12 @@ abstract class AcquireRules extends RuleGroup {
         Lease holder = assertAcquired(environment()
                 .lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL)
                 .tryAcquire());
-        DistributedLock wanted = environment().lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL);
+        RecordingListener listener = new RecordingListener();
+        DistributedLock wanted = environment()
+                .lockWithoutRenewal(environment().manager(environment().backend(), listener), name, TestTime.LONG_TTL);
 
         WorkerThread<Lease> waiter = threads().start(() -> wanted.acquire(Duration.ofSeconds(30)));
+        time().eventually("the call is in the queue", TestTime.TIMEOUT, () -> listener.contended() == 1);
         time().elapse(Duration.ofMillis(300));
         holder.close();
 
@@ -208,19 +226,19 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("ACQ-8 MUST end a wait at its deadline with no lock held, and report what it knows about the holder")
     void acq8_aWaitEndsAtItsDeadline() throws Exception {
         LockBackend backend = environment().backend();
         String name = environment().newLockName();
         LockRequest holder = acquire(backend, name, TestTime.LONG_TTL);
-        DistributedLock wanted = environment().lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL);
-        Duration wait = Duration.ofMillis(400);
+        FaultyBackend waiting = environment().faultyBackend();
+        DistributedLock wanted =
+                environment().lockWithoutRenewal(environment().manager(waiting), name, TestTime.LONG_TTL);
+        Duration wait = time().scaled(Duration.ofMillis(400));
 
         long start = time().nanos();
         WorkerThread<Lease> waiter = threads().start(() -> wanted.acquire(wait));
-        LockTimeoutException timeout =
-                assertInstanceOf(LockTimeoutException.class, threads().failure(waiter, TestTime.TIMEOUT));
+        LockTimeoutException timeout = assertTimedOut(waiting, threads().failure(waiter, TestTime.TIMEOUT));
 
         assertTrue(time().since(start).compareTo(wait) >= 0, "the wait ended early, after " + time().since(start));
         assertEquals(name, timeout.lockName());
@@ -228,9 +246,17 @@ abstract class AcquireRules extends RuleGroup {
         Optional<String> label = backend.feature(Inspection.class)
                 .flatMap(inspection -> inspection.inspect(holder.name(), TestTime.TIMEOUT))
                 .flatMap(Holder::label);
-        assertEquals(label, timeout.holderLabel(), "the label of the holder");
+        timeout.holderLabel().ifPresent(shown -> assertEquals(label, Optional.of(shown), "the label of the holder"));
         assertHeld(backend.release(holder));
-        assertTrue(environment().isFree(backend, name), "the lock is still taken after the wait ended");
+        boolean free = environment().isFree(backend, name);
+        if (!free && waiting.ranOutOfTime()) {
+            time().eventually("the request is undone", TestTime.TIMEOUT.multipliedBy(2), () -> environment()
+                    .isFree(backend, name));
+            throw new TooLateException("a request of the wait reached the store after the release");
+        }
+        assertTrue(free, "the lock is still taken after the wait ended");
+        time().assertInTime(
+                        label.equals(timeout.holderLabel()), "the wait ended before the label of the holder was read");
     }
 
     @Test
@@ -285,11 +311,12 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("ACQ-12 MUST take every answer from the store, and not from what the client remembers")
     void acq12_remembersNoAnswer() {
         LockBackend one = environment().backend();
         LockBackend two = environment().backend();
-        String name = environment().newLockName();
+        String name = freeLock(one);
         for (int round = 0; round < 3; round++) {
             LockRequest first = acquire(one, name, TestTime.LONG_TTL);
             assertContended(two.tryAcquire(environment().request(name, TestTime.LONG_TTL)));
@@ -305,26 +332,32 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("ACQ-13 MUST store a lock together with its expiry, so that at no moment a lock exists without one")
     void acq13_everyLockHasAnExpiry() {
         LockBackend backend = environment().backend();
         Inspection inspection = environment().feature(environment().backend(), Inspection.class);
-        LockName name = new LockName(environment().newLockName());
+        List<String> names = freeLocks(backend, 100);
+        AtomicInteger current = new AtomicInteger();
         AtomicBoolean over = new AtomicBoolean();
         WorkerThread<Boolean> observer = threads().start(() -> {
             boolean withoutExpiry = false;
             while (!over.get() && !withoutExpiry) {
-                Optional<Holder> holder = inspection.inspect(name, TestTime.TIMEOUT);
+                Optional<Holder> holder = inspection.inspect(new LockName(names.get(current.get())), TestTime.TIMEOUT);
                 withoutExpiry = holder.isPresent() && holder.get().remaining().isEmpty();
-                time().elapse(Duration.ofNanos(1_000));
+                time().elapse(Duration.ofNanos(20_000));
             }
             return withoutExpiry;
         });
 
-        for (int round = 0; round < 300; round++) {
-            assertHeld(backend.release(acquire(backend, name.value(), TestTime.LONG_TTL)));
+        try {
+            for (String name : names) {
+                current.set(names.indexOf(name));
+                assertHeld(backend.release(acquire(backend, name, TestTime.LONG_TTL)));
+            }
+        } finally {
+            over.set(true);
         }
-        over.set(true);
 
         assertFalse(threads().join(observer, TestTime.TIMEOUT), "inspection showed a lock without an expiry");
     }
@@ -334,7 +367,10 @@ abstract class AcquireRules extends RuleGroup {
             "ACQ-14 MUST NOT keep a lock for a call whose wait ended without it, however close to the deadline the lock became free")
     void acq14_aWaitThatEndedHoldsNothing() throws Exception {
         LockBackend other = environment().backend();
-        LockManager manager = environment().manager();
+        FaultyBackend backend = environment().faultyBackend();
+        // the last undo of a request comes after this time limit, and must come before the rule stops waiting
+        LockManager manager =
+                environment().manager(backend, options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2)));
         Duration wait = Duration.ofMillis(25);
         for (int round = 0; round < 30; round++) {
             LockRequest holder = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
@@ -344,7 +380,8 @@ abstract class AcquireRules extends RuleGroup {
             WorkerThread<Optional<Lease>> waiter = threads().start(() -> {
                 try {
                     return Optional.of(wanted.acquire(wait));
-                } catch (LockTimeoutException | LockBackendException tooLate) { // the latter on a slow machine
+                } catch (LockTimeoutException | LockBackendException tooLate) {
+                    backend.assertNoPromptFailure();
                     return Optional.empty();
                 }
             });

@@ -188,8 +188,8 @@ abstract class AsyncRules extends WaitingRuleGroup {
         OtherHolder holder = queue.acquireByOtherClient();
         Duration wait = Duration.ofMillis(300);
         long start = time().nanos();
-        LockTimeoutException timeout = assertInstanceOf(
-                LockTimeoutException.class, threads().failure(queue.lock.acquireAsync(wait), TestTime.TIMEOUT));
+        LockTimeoutException timeout =
+                assertTimedOut(queue.backend, threads().failure(queue.lock.acquireAsync(wait), TestTime.TIMEOUT));
         assertTrue(time().since(start).compareTo(wait) >= 0, "the wait ended early, after " + time().since(start));
         assertEquals(queue.name, timeout.lockName());
         assertInstanceOf(

@@ -26,10 +26,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
@@ -37,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** WAY: faults of the connections between a client and the store. */
-abstract class ConnectionFaultRules extends RuleGroup {
+abstract class ConnectionFaultRules extends WaitingRuleGroup {
 
     private static final Duration REQUEST_TIMEOUT = TimeoutScale.stretch(Duration.ofMillis(500));
     private static final Duration DELIVERY_TIME = Duration.ofMillis(100);
@@ -60,7 +58,6 @@ abstract class ConnectionFaultRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @UsesFaults
     @DisplayName(
             "WAY-1 MUST NOT take an acquire request as answered when its connection broke or became silent, and MUST undo it long before its TTL ends")
@@ -77,12 +74,11 @@ abstract class ConnectionFaultRules extends RuleGroup {
 
             time().eventually("the lock without a holder is released", TestTime.TIMEOUT, () -> environment()
                     .isFree(other, name));
-            assertAcquired(lock.tryAcquire()).close();
+            acquireWithin(REQUEST_TIMEOUT, lock).close();
         }
     }
 
     @Test
-    @NeedsProcessorTime
     @UsesFaults
     @DisplayName("WAY-2 MUST NOT lose a lease because the connection of one renewal broke or became silent")
     void way2_oneRenewalWithoutAnAnswerIsNoLoss() throws Exception {
@@ -92,24 +88,21 @@ abstract class ConnectionFaultRules extends RuleGroup {
         List<Lease> leases = new ArrayList<>();
         for (Consumer<Way> lostReply : LOST_REPLIES) {
             Way connection = environment().faultyConnection();
-            leases.add(assertAcquired(manager(connection.backend())
-                    .lock(environment().newLockName())
-                    .withTtl(ttl)
-                    .tryAcquire()));
+            leases.add(acquireWithin(
+                    REQUEST_TIMEOUT,
+                    manager(connection.backend())
+                            .lock(environment().newLockName())
+                            .withTtl(ttl)));
             lostReply.accept(connection);
         }
 
         time().elapse(ttl.multipliedBy(5).dividedBy(4));
 
-        for (Lease lease : leases) {
-            assertTrue(lease.isHeld());
-            assertContended(other.tryAcquire(environment().request(lease.lockName(), TestTime.LONG_TTL)));
-            lease.close();
-        }
+        leases().assertExclusive(leases, other);
+        leases.forEach(leases()::close);
     }
 
     @Test
-    @NeedsProcessorTime
     @UsesFaults
     @DisplayName(
             "WAY-3 MUST return UNKNOWN when the connection of a release broke or became silent, and MUST ensure that the lock becomes free")
@@ -118,9 +111,9 @@ abstract class ConnectionFaultRules extends RuleGroup {
         for (Consumer<Way> lostReply : LOST_REPLIES) {
             Way connection = environment().faultyConnection();
             String name = environment().newLockName();
-            Lease lease = assertAcquired(environment()
-                    .lockWithoutRenewal(manager(connection.backend()), name, TestTime.LONG_TTL)
-                    .tryAcquire());
+            Lease lease = acquireWithin(
+                    REQUEST_TIMEOUT,
+                    environment().lockWithoutRenewal(manager(connection.backend()), name, TestTime.LONG_TTL));
             lostReply.accept(connection);
 
             assertEquals(ReleaseOutcome.UNKNOWN, lease.release());
@@ -137,7 +130,7 @@ abstract class ConnectionFaultRules extends RuleGroup {
     void way4_anAcquireDeliveredAfterItsUndoIsUndone() {
         LockBackend other = environment().backend();
         Way connection = environment().faultyConnection();
-        FaultyBackend backend = new FaultyBackend(connection.backend(), Set.of());
+        FaultyBackend backend = environment().faultyBackend(connection.backend());
         String name = environment().newLockName();
         DistributedLock lock = environment().lockWithoutRenewal(manager(backend), name, TestTime.LONG_TTL);
         connection.holdNextRequest();
@@ -205,44 +198,33 @@ abstract class ConnectionFaultRules extends RuleGroup {
     void way7_theValidityOfADelayedGrantIsShorter() throws Exception {
         LockBackend other = environment().backend();
         Way connection = environment().faultyConnection();
-        LockManager manager = environment().manager(connection.backend());
+        FaultyBackend backend = environment().faultyBackend(connection.backend());
+        LockManager manager = environment().manager(backend);
+        Duration ttl = time().ttl();
 
-        time().repeatIfLate(() -> {
-            long start = time().nanos();
-            connection.holdNextReply();
-            WorkerThread<Optional<Lease>> holder = threads().start(() -> environment()
-                    .lockWithoutRenewal(manager, environment().newLockName(), time().ttl())
-                    .tryAcquire());
-            time().elapse(time().ttl().dividedBy(2));
-            connection.letGo();
-            time().requireWithin(start, time().ttl().multipliedBy(3).dividedBy(4));
-            Duration remaining =
-                    assertAcquired(threads().join(holder, TestTime.TIMEOUT)).remaining();
-            assertTrue(
-                    remaining.compareTo(time().ttl().dividedBy(2)) < 0,
-                    "the remaining validity is " + remaining + " of " + time().ttl());
-        });
+        connection.holdNextReply();
+        long start = time().nanos();
+        WorkerThread<Lease> holder =
+                threads().start(() -> acquireShortLease(manager, environment().newLockName(), ttl));
+        time().eventually("the request is sent", TestTime.TIMEOUT, () -> backend.acquires.get() == 1);
+        time().elapse(ttl.dividedBy(2));
+        connection.letGo();
 
-        time().repeatIfStalled(() -> {
-            String name = environment().newLockName();
-            long start = time().nanos();
-            AtomicLong sentAt = new AtomicLong(start);
-            connection.holdNextReply();
-            WorkerThread<Optional<Lease>> late = threads().start(() -> {
-                sentAt.set(time().nanos());
-                return environment()
-                        .lockWithoutRenewal(manager, name, time().ttl())
-                        .tryAcquire();
-            });
-            time().elapse(time().ttl().plus(DELIVERY_TIME));
-            connection.letGo();
-            if (sentAt.get() - start >= DELIVERY_TIME.toNanos()) {
-                throw new TestTime.TooSlowException(Duration.ofNanos(sentAt.get() - start));
-            }
-            assertInstanceOf(LockBackendException.class, threads().failure(late, TestTime.TIMEOUT));
-            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, name));
-        });
+        Duration remaining = threads().join(holder, TestTime.TIMEOUT).remaining();
+        assertTrue(remaining.compareTo(ttl.dividedBy(2)) < 0, "the remaining validity is " + remaining + " of " + ttl);
+        time().requireWithin(start, ttl);
+
+        DistributedLock lock =
+                environment().lockWithoutRenewal(manager, environment().newLockName(), ttl);
+        connection.holdNextReply();
+        WorkerThread<Optional<Lease>> late = threads().start(lock::tryAcquire);
+        time().eventually("the request is sent", TestTime.TIMEOUT, () -> backend.acquires.get() == 2);
+        time().elapse(ttl.plus(DELIVERY_TIME));
+        connection.letGo();
+
+        assertInstanceOf(LockBackendException.class, threads().failure(late, TestTime.TIMEOUT));
+        time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, lock.name()));
     }
 
     @Test
@@ -330,26 +312,18 @@ abstract class ConnectionFaultRules extends RuleGroup {
     void way10_signalsArriveAgainAfterABrokenConnection() throws Exception {
         Way connection = environment().faultyConnection();
         environment().feature(connection.backend(), ReleaseSignals.class);
-        time().repeatIfStalled(() -> signalsComeBackAfterACut(environment().backend(), connection));
-    }
-
-    private void signalsComeBackAfterACut(LockBackend other, Way connection) {
-        RecordingListener listener = new RecordingListener();
-        LockRequest holder = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
-        DistributedLock lock = environment()
-                .lockWithoutRenewal(
-                        environment().manager(connection.backend(), listener),
-                        holder.name().value(),
-                        TestTime.LONG_TTL);
-        WorkerThread<Lease> waiter = threads().start(() -> lock.acquire(Duration.ofMinutes(1)));
-        time().eventually("the call is in the queue", TestTime.TIMEOUT, () -> listener.contended() == 1);
-        time().elapse(Duration.ofMillis(500)); // enough time for the subscription, unless the machine is busy
+        Queue queue = new Queue(environment().faultyBackend(connection.backend()));
+        OtherHolder holder = queue.acquireByOtherClient();
+        WorkerThread<Lease> waiter = queue.join(LONG_WAIT);
+        queue.awaitSubscription(0);
+        time().elapse(Duration.ofMillis(400)); // a quorum confirms a subscription before all of its nodes have one
 
         connection.cut();
-        time().eventually("the signal gap is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.SignalGap.class)
+        time().eventually("the signal gap is reported", TestTime.TIMEOUT, () -> !queue.listener
+                .all(LockEvent.SignalGap.class)
                 .isEmpty());
         time().elapse(DELIVERY_TIME);
-        assertHeld(other.release(holder));
+        holder.release();
 
         assertTrue(threads().join(waiter, TestTime.BEFORE_SAFETY_POLL).isHeld());
     }
@@ -378,9 +352,9 @@ abstract class ConnectionFaultRules extends RuleGroup {
                 .release(holder.withAnswerWithin(TestTime.TIMEOUT))); // opening the first connection may take long
     }
 
-    private void assertNotApplied(Executable request) throws Exception {
-        time().repeatIfStalled(() -> assertEquals(
-                Outcome.NOT_APPLIED, failureWithin(REQUEST_TIMEOUT, request).outcome()));
+    private void assertNotApplied(Executable request) {
+        assertEquals(
+                Outcome.NOT_APPLIED, failureWithin(REQUEST_TIMEOUT, request).outcome());
     }
 
     @Test
@@ -412,9 +386,8 @@ abstract class ConnectionFaultRules extends RuleGroup {
         String name = environment().newLockName();
         LockManager manager = manager(
                 new ReleasingByExhaustedPool(pool.backend(), environment().backend()));
-        Lease lease = assertAcquired(environment()
-                .lockWithoutRenewal(manager, name, TestTime.LONG_TTL)
-                .tryAcquire());
+        Lease lease =
+                acquireWithin(REQUEST_TIMEOUT, environment().lockWithoutRenewal(manager, name, TestTime.LONG_TTL));
 
         assertNotEquals(ReleaseOutcome.RELEASED, lease.release());
         assertFalse(environment().isFree(other, name));

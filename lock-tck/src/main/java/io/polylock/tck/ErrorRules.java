@@ -18,9 +18,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -49,8 +47,10 @@ abstract class ErrorRules extends WaitingRuleGroup {
     /** A state of a lock or of its store, and the result that every method must report. */
     private record State(String description, FaultyBackend.Fault fault, String result) {}
 
+    /** The call of one method in one state. */
+    private record Call(State state, int method, FaultyBackend backend, CompletableFuture<String> result) {}
+
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "ERR-1 MUST distinguish a lease, a contended lock and each kind of failure, in the same way for every method that acquires a lock")
     void err1_everyMethodReportsTheSame() {
@@ -66,32 +66,43 @@ abstract class ErrorRules extends WaitingRuleGroup {
                 lock -> threads()
                         .start(() -> Optional.of(lock.acquire(Duration.ZERO)))
                         .result(),
-                lock -> threads().start(() -> Optional.of(lock.acquire(WAIT))).result(),
+                lock -> threads()
+                        .start(() -> Optional.of(lock.acquire(time().scaled(WAIT))))
+                        .result(),
                 lock -> lock.acquireAsync(Duration.ZERO).thenApply(Optional::of),
-                lock -> lock.acquireAsync(WAIT).thenApply(Optional::of));
-        Map<String, CompletableFuture<String>> results = new LinkedHashMap<>();
-        Map<String, String> expected = new LinkedHashMap<>();
+                lock -> lock.acquireAsync(time().scaled(WAIT)).thenApply(Optional::of));
+        List<Call> calls = new ArrayList<>();
         for (State state : states) {
-            FaultyBackend backend = environment().faultyBackend();
-            LockManager manager = environment().manager(backend);
-            backend.onAcquire = state.fault;
+            LockBackend client = environment().backend();
             for (int method = 0; method < methods.size(); method++) {
                 String name = environment().newLockName();
                 if (state.result.equals("contended")) {
                     acquire(environment().backend(), name, TestTime.LONG_TTL);
                 }
-                String attempt = state.description + ", method " + method;
-                expected.put(attempt, state.result);
-                results.put(
-                        attempt,
-                        methods.get(method)
-                                .apply(environment().lockWithoutRenewal(manager, name, TestTime.LONG_TTL))
-                                .thenApply(found -> found.isPresent() ? "lease" : "contended")
-                                .exceptionally(ErrorRules::describe));
+                FaultyBackend backend = environment().faultyBackend(client);
+                backend.onAcquire = state.fault;
+                CompletableFuture<String> result = methods.get(method)
+                        .apply(environment()
+                                .lockWithoutRenewal(environment().manager(backend), name, TestTime.LONG_TTL))
+                        .thenApply(found -> found.isPresent() ? "lease" : "contended")
+                        .exceptionally(ErrorRules::describe);
+                calls.add(new Call(state, method, backend, result));
             }
         }
-        results.forEach((attempt, answer) ->
-                assertEquals(expected.get(attempt), threads().join(answer, TestTime.TIMEOUT), attempt));
+
+        boolean late = false;
+        for (Call call : calls) {
+            String result = threads().join(call.result, TestTime.TIMEOUT);
+            boolean unanswered = result.equals("UNKNOWN") || result.equals("NOT_APPLIED");
+            if (unanswered && !result.equals(call.state.result) && call.backend.ranOutOfTime()) {
+                late = true;
+            } else {
+                assertEquals(call.state.result, result, call.state.description + ", method " + call.method);
+            }
+        }
+        if (late) {
+            throw new TooLateException("a wait ended before the store had answered");
+        }
     }
 
     private static String describe(Throwable failure) {
@@ -105,16 +116,17 @@ abstract class ErrorRules extends WaitingRuleGroup {
     @Test
     @DisplayName("ERR-2 MUST report for a lost lease which lock it held and the true cause of the loss")
     void err2_reportsTheCauseOfALoss() throws Exception {
-        Duration ttl = Duration.ofMillis(100);
+        Duration ttl = time().scaled(Duration.ofMillis(100));
         LockBackend other = environment().backend();
         LockManager manager = environment().manager();
 
         Lease expired = acquireShortLease(manager, environment().newLockName(), ttl);
         Lease followed = acquireShortLease(manager, environment().newLockName(), ttl);
-        Lease tooLong = assertAcquired(manager.lock(environment().newLockName())
-                .withTtl(TestTime.LONG_TTL)
-                .withMaxHold(ttl)
-                .tryAcquire());
+        Lease tooLong = acquireWithin(
+                ttl,
+                manager.lock(environment().newLockName())
+                        .withTtl(TestTime.LONG_TTL)
+                        .withMaxHold(ttl));
         List<LossCause> losses = recordLosses(tooLong);
         time().elapse(ttl.multipliedBy(2));
         acquire(other, followed.lockName(), TestTime.LONG_TTL);

@@ -7,21 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
+import io.polylock.tck.history.Hold;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.opentest4j.AssertionFailedError;
 
 /** EXC: mutual exclusion, as applications use it. */
 abstract class ExclusionRules extends RuleGroup {
@@ -45,11 +47,12 @@ abstract class ExclusionRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "EXC-1 MUST protect an ordinary counter: after ten threads have each incremented it once under the lock, its value is ten")
     void exc1_aCounterLosesNoUpdate() {
         DistributedLock lock =
-                environment().manager().lock(environment().newLockName()).withTtl(TestTime.LONG_TTL);
+                environment().manager().lock(freeLock(environment().backend())).withTtl(TestTime.LONG_TTL);
         PlainCounter counter = new PlainCounter();
 
         List<WorkerThread<Void>> threads = new ArrayList<>();
@@ -65,137 +68,120 @@ abstract class ExclusionRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("EXC-2 MUST NOT let two managers hold a lock at the same time, in any of many races")
     void exc2_managersExcludeEachOther() throws Exception {
-        int rounds = 40;
-        List<LockManager> managers = List.of(
-                environment().manager(), environment().manager(), environment().manager());
-        CyclicBarrier start = new CyclicBarrier(managers.size());
-        List<CountDownLatch> attempted = new ArrayList<>();
-        List<AtomicInteger> winners = new ArrayList<>();
-        List<String> names = new ArrayList<>();
-        for (int round = 0; round < rounds; round++) {
-            attempted.add(new CountDownLatch(managers.size()));
-            winners.add(new AtomicInteger());
-            names.add(environment().newLockName());
+        List<FaultyBackend> backends =
+                Stream.generate(environment()::faultyBackend).limit(4).toList();
+        List<LockManager> managers =
+                backends.stream().map(environment()::manager).toList();
+        List<String> names = freeLocks(backends.get(0), 40);
+
+        int won = 0;
+        for (String name : names) {
+            List<Lease> winners = race(managers, name);
+
+            assertTrue(winners.size() <= 1, winners.size() + " managers held the lock at the same time");
+
+            if (backends.stream().anyMatch(FaultyBackend::ranOutOfTime)) {
+                throw new TooLateException("a request of a race used up its time limit");
+            }
+            winners.forEach(Lease::release);
+            won += winners.size();
         }
 
-        List<WorkerThread<Void>> threads = new ArrayList<>();
-        for (LockManager manager : managers) {
-            threads.add(threads().start(() -> {
-                for (int round = 0; round < rounds; round++) {
-                    DistributedLock lock =
-                            environment().lockWithoutRenewal(manager, names.get(round), TestTime.LONG_TTL);
-                    start.await(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
-                    Optional<Lease> lease = tryAcquireIfAnswered(lock);
-                    if (lease.isPresent()) {
-                        winners.get(round).incrementAndGet();
-                    }
-                    // no manager releases the lock before all have tried to acquire it
-                    attempted.get(round).countDown();
-                    assertTrue(attempted.get(round).await(LONG_WAIT.toSeconds(), TimeUnit.SECONDS));
-                    lease.ifPresent(Lease::release);
-                }
-                return null;
-            }));
-        }
-        threads.forEach(thread -> threads().join(thread, LONG_WAIT));
-
-        winners.forEach(won -> assertTrue(won.get() <= 1, won + " managers held the lock at the same time"));
         // on a quorum the votes may be split, and then no manager gets the lock
-        long won = winners.stream().filter(round -> round.get() == 1).count();
-        assertTrue(won > rounds / 4, "the lock was granted in only " + won + " of " + rounds + " races");
+        assertTrue(won > names.size() / 4, "the lock was granted in only " + won + " of " + names.size() + " races");
     }
 
-    /** Treats a request without an answer in time as a lost race, because it cannot break exclusion and a busy disk may cause it. */
-    private static Optional<Lease> tryAcquireIfAnswered(DistributedLock lock) throws InterruptedException {
-        try {
-            return lock.tryAcquire();
-        } catch (LockBackendException e) {
-            if (e.outcome() == Outcome.REFUSED) {
-                throw e;
-            }
-            return Optional.empty();
+    /** Lets all managers ask for a lock at the same moment, and returns their leases.  */
+    private List<Lease> race(List<LockManager> managers, String name) {
+        CyclicBarrier start = new CyclicBarrier(managers.size());
+        List<WorkerThread<Optional<Lease>>> racers = new ArrayList<>();
+        for (LockManager manager : managers) {
+            DistributedLock lock = environment().lockWithoutRenewal(manager, name, TestTime.LONG_TTL);
+            racers.add(threads().start(() -> {
+                start.await(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
+                long sent = time().nanos();
+                try {
+                    return lock.tryAcquire();
+                } catch (LockBackendException failure) {
+                    if (time().isTimeout(failure, sent, TestTime.TIMEOUT)) {
+                        return Optional.empty();
+                    }
+                    throw new AssertionFailedError(
+                            "a request of a race failed, although a loser must get the answer contended", failure);
+                }
+            }));
         }
+        return racers.stream()
+                .flatMap(racer -> threads().join(racer, LONG_WAIT).stream())
+                .toList();
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "EXC-3 MUST grant the lock to exactly one caller when this caller holds it for longer than all others wait")
     void exc3_aLongHolderIsTheOnlyOne() throws Exception {
-        time().repeatIfLate(this::outlastAllWaits);
-    }
+        FaultyBackend backend = environment().faultyBackend();
+        DistributedLock lock = environment()
+                .lockWithoutRenewal(
+                        environment().manager(backend), freeLock(environment().backend()), TestTime.LONG_TTL);
+        Duration wait = time().scaled(Duration.ofMillis(300));
+        Collection<Lease> served = new ConcurrentLinkedQueue<>();
+        Collection<LockException> turnedAway = new ConcurrentLinkedQueue<>();
 
-    private void outlastAllWaits() {
-        DistributedLock lock =
-                environment().manager().lock(environment().newLockName()).withTtl(TestTime.LONG_TTL);
-        AtomicInteger served = new AtomicInteger();
-        AtomicInteger timedOut = new AtomicInteger();
-        Duration wait = Duration.ofMillis(300);
-
-        List<WorkerThread<Void>> callers = new ArrayList<>();
+        List<WorkerThread<Boolean>> callers = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             callers.add(threads().start(() -> {
                 try {
-                    lock.run(wait, lease -> {
-                        served.incrementAndGet();
-                        time().eventually("the other waits end", TestTime.TIMEOUT, () -> timedOut.get() == 4);
-                    });
-                } catch (LockTimeoutException | LockBackendException noAnswerInTime) {
-                    timedOut.incrementAndGet();
+                    return served.add(lock.acquire(wait));
+                } catch (LockTimeoutException | LockBackendException end) {
+                    return turnedAway.add(end);
                 }
-                return null;
             }));
         }
-        callers.forEach(caller -> threads().join(caller, LONG_WAIT));
+        callers.forEach(caller -> threads().join(caller, wait.plus(TestTime.TIMEOUT)));
 
-        if (served.get() == 0) {
-            throw new TestTime.TooSlowException(wait);
+        assertTrue(served.size() <= 1, served.size() + " callers held the lock at the same time");
+        if (served.isEmpty() && backend.ranOutOfTime()) {
+            throw new TooLateException("all waits ended before the store had answered");
         }
-        assertEquals(1, served.get());
-        assertEquals(4, timedOut.get());
+        assertEquals(1, served.size(), "callers that got the lock");
+        backend.assertNoPromptFailure();
+        time().assertInTime(
+                        turnedAway.stream().allMatch(LockTimeoutException.class::isInstance),
+                        "a wait ended before the lock was known to be held");
+        served.forEach(Lease::close);
     }
 
     @Test
     @DisplayName(
             "EXC-4 MUST serve every caller that waits long enough, one at a time, even if some holders never release the lock")
     void exc4_everyCallerIsServedInTurn() throws Exception {
-        time().repeatIfLate(this::serveFiveCallers);
-    }
-
-    private void serveFiveCallers() {
         String name = environment().newLockName();
-        AtomicInteger inside = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
-        AtomicInteger served = new AtomicInteger();
-        AtomicBoolean tooSlow = new AtomicBoolean();
 
-        List<WorkerThread<Void>> callers = new ArrayList<>();
+        List<WorkerThread<Hold>> callers = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             boolean releases = i % 2 == 0;
             DistributedLock lock =
                     environment().lockWithoutRenewal(environment().manager(), name, time().ttl());
             callers.add(threads().start(() -> {
+                long invoked = time().nanos();
                 Lease lease = lock.acquire(LONG_WAIT);
-                most.accumulateAndGet(inside.incrementAndGet(), Math::max);
-                served.incrementAndGet();
+                Hold hold = leases().hold(invoked, lease);
                 time().elapse(Duration.ofMillis(20));
-                inside.decrementAndGet();
-                if (!lease.isHeld()) {
-                    tooSlow.set(true); // the lease ended before the work, so another caller may have held the lock
-                }
-                if (releases) {
-                    lease.release();
-                }
-                return null;
+                return releases ? leases().release(hold, lease) : hold;
             }));
         }
-        callers.forEach(caller -> threads().join(caller, LONG_WAIT));
 
-        if (tooSlow.get()) {
-            throw new TestTime.TooSlowException(time().ttl());
+        List<Hold> history = callers.stream()
+                .map(caller -> threads().join(caller, LONG_WAIT))
+                .toList();
+        assertNoFindings(history);
+        if (!history.stream().allMatch(Hold::lasted)) {
+            throw new TooLateException("a lease ended before its validity was read");
         }
-        assertEquals(1, most.get(), "callers that held the lock at the same time");
-        assertEquals(5, served.get(), "callers that got the lock");
     }
 }

@@ -7,9 +7,9 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -24,33 +24,33 @@ abstract class ExpiryRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "EXP-1 MUST keep a lock for its TTL, exact to a fraction of a second, and then free it without a request from any client")
     void exp1_keepsTheLockForItsTtl() throws Exception {
         LockBackend backend = environment().backend();
         Duration ttl = Duration.ofMillis(1_400); // 1 s if rounded down to seconds, 2 s if rounded up
-        time().repeatIfLate(() -> {
-            String name = environment().newLockName();
-            long start = time().nanos();
-            acquire(backend, name, ttl);
-            for (Duration at : new Duration[] {Duration.ofMillis(700), Duration.ofMillis(1_200)}) {
-                time().elapse(at.minus(time().since(start)));
-                Acquisition other = backend.tryAcquire(environment().request(name, ttl));
-                time().requireWithin(start, ttl);
-                assertContended(other);
-            }
-            time().elapse(ttl.plus(GRACE).minus(time().since(start)));
-            assertTrue(
-                    environment().isFree(backend, name),
-                    "a lock of " + ttl + " is still taken " + GRACE + " after its end");
-        });
+        String name = freeLock(backend);
+        long start = time().nanos();
+        acquire(backend, name, ttl);
+        long granted = time().nanos();
+        for (Duration at : new Duration[] {Duration.ofMillis(700), Duration.ofMillis(1_200)}) {
+            time().elapse(at.minus(time().since(start)));
+            assertContended(time().observe(
+                            start, ttl, () -> backend.tryAcquire(environment().request(name, ttl))));
+        }
+        time().elapse(ttl.plus(GRACE).minus(time().since(granted)));
+        assertTrue(
+                environment().isFree(backend, name),
+                "a lock of " + ttl + " is still taken " + GRACE + " after its end");
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "EXP-2 MUST grant an expired lock to the first request, even from a client that never saw the previous holder")
     void exp2_theFirstRequestTakesAnExpiredLock() {
-        String name = environment().newLockName();
+        String name = freeLock(environment().backend());
         acquire(environment().backend(), name, Duration.ofMillis(100));
         time().elapse(Duration.ofMillis(250));
 
@@ -58,11 +58,12 @@ abstract class ExpiryRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "EXP-3 MUST accept every TTL from 10 ms to 365 days, including fractions of a millisecond, and MUST NOT keep a lock for a shorter time")
     void exp3_acceptsEveryTtl() throws Exception {
         LockBackend backend = environment().backend();
-        LockRequest longest = acquire(backend, environment().newLockName(), Duration.ofDays(365));
+        LockRequest longest = acquire(backend, freeLock(backend), Duration.ofDays(365));
         assertContended(backend.tryAcquire(environment().request(longest.name().value(), TestTime.LONG_TTL)))
                 .freeIn()
                 .ifPresent(left -> assertTrue(
@@ -70,54 +71,57 @@ abstract class ExpiryRules extends RuleGroup {
                         "the remaining TTL of a lock of 365 days is " + left));
         assertHeld(backend.release(longest));
 
-        String shortest = environment().newLockName();
+        String shortest = freeLock(backend);
         acquire(backend, shortest, Duration.ofMillis(10));
         time().elapse(GRACE);
         assertTrue(environment().isFree(backend, shortest), "a lock of 10 ms is still taken after " + GRACE);
 
-        Duration odd = Duration.ofNanos(40_999_999);
-        List<Duration> tooShort = Stream.generate(
-                        () -> measureTtl(backend, environment().newLockName(), odd))
-                .limit(8)
-                .filter(kept -> kept.compareTo(odd) < 0)
-                .toList();
-        assertTrue(
-                tooShort.size() <= TOLERATED_CLOCK_ERRORS, () -> "locks of " + odd + " were kept only for " + tooShort);
+        Duration odd = time().scaled(Duration.ofMillis(40)).plusNanos(999_999);
+        List<Duration> kept = new ArrayList<>();
+        for (String name : freeLocks(backend, 8)) {
+            kept.add(measureTtl(backend, name, odd));
+            assertAtLeast(odd, kept, "the time for which a lock was kept");
+        }
     }
 
     /** Returns the time from before a lock was acquired until after another owner got it, which must not be less than the TTL. */
     private Duration measureTtl(LockBackend backend, String name, Duration ttl) {
         long start = time().nanos();
-        acquire(backend, name, ttl);
-        time().elapse(ttl.minusMillis(2).minus(time().since(start)));
-        acquireWhenFree(backend, name, ttl, Duration.ofNanos(100_000));
+        grantWithinTtl(backend, environment().request(name, ttl));
+        time().elapse(ttl.minusMillis(5).minus(time().since(start)));
+        acquireWhenFree(backend, name, TestTime.LONG_TTL, Duration.ofNanos(100_000));
         return time().since(start);
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("EXP-4 MUST judge expiry by the store's clock alone, whatever the client's wall clock shows")
     void exp4_expiryIgnoresTheClientsClock() {
         LockBackend backend = environment().backend();
-        String name = environment().newLockName();
+        String name = freeLock(backend);
         acquire(backend, name, TestTime.LONG_TTL);
 
         for (Duration offset : new Duration[] {Duration.ofHours(1), Duration.ofHours(-2)}) {
             time().moveBackendWallClock(offset);
             assertContended(backend.tryAcquire(environment().request(name, TestTime.LONG_TTL)));
 
-            String other = environment().newLockName();
-            acquire(backend, other, Duration.ofMillis(100));
-            assertContended(backend.tryAcquire(environment().request(other, TestTime.LONG_TTL)));
+            String other = freeLock(backend);
+            long start = time().nanos();
+            Duration ttl = Duration.ofMillis(100);
+            acquire(backend, other, ttl);
+            assertContended(time().observe(
+                            start, ttl, () -> backend.tryAcquire(environment().request(other, TestTime.LONG_TTL))));
             time().elapse(Duration.ofMillis(150));
             acquire(backend, other, TestTime.LONG_TTL);
         }
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("EXP-5 MUST report the remaining time of a lock in the unit in which its TTL was given")
     void exp5_reportsTheRemainingTtlInItsUnit() throws Exception {
         LockBackend backend = environment().backend();
-        String name = environment().newLockName();
+        String name = freeLock(backend);
         long start = time().nanos();
         acquire(backend, name, TestTime.LONG_TTL);
         for (Duration pause : List.of(Duration.ZERO, Duration.ofMillis(400))) {

@@ -13,6 +13,8 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.opentest4j.AssertionFailedError;
 
 /** A client that counts its requests and can fail them, to test how the manager reacts. Thread-safe. */
 final class FaultyBackend implements LockBackend {
@@ -86,13 +89,19 @@ final class FaultyBackend implements LockBackend {
     volatile Consumer<Runnable> onSignal = Runnable::run;
 
     private final LockBackend backend;
+    private final TestTime time;
     private final Set<Class<? extends BackendFeature>> hidden;
     private final Set<ReleaseSignals.Subscription> subscriptions = ConcurrentHashMap.newKeySet();
     private final List<ReleaseSignals.SignalListener> allListeners = new CopyOnWriteArrayList<>();
 
+    private volatile boolean timedOut;
+    private volatile boolean answeredSinceTimeout = true;
+    private volatile Optional<LockBackendException> promptFailure = Optional.empty();
+
     /** Wraps a client, and hides some of its features. */
-    FaultyBackend(LockBackend backend, Set<Class<? extends BackendFeature>> hidden) {
+    FaultyBackend(LockBackend backend, Set<Class<? extends BackendFeature>> hidden, TestTime time) {
         this.backend = backend;
+        this.time = time;
         this.hidden = hidden;
     }
 
@@ -114,7 +123,39 @@ final class FaultyBackend implements LockBackend {
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         acquires.incrementAndGet();
-        return onAcquire.around(() -> backend.tryAcquire(request));
+        return onAcquire.around(() -> recordingFailure(request));
+    }
+
+    private Acquisition recordingFailure(LockRequest request) {
+        long sent = time.nanos();
+        try {
+            Acquisition answer = backend.tryAcquire(request);
+            answeredSinceTimeout = true;
+            return answer;
+        } catch (LockBackendException failure) {
+            if (time.isTimeout(failure, sent, request.answerWithin())) {
+                timedOut = true;
+                answeredSinceTimeout = false;
+            } else if (answeredSinceTimeout || failure.outcome() == Outcome.REFUSED) {
+                // other failures may come from a connection that a timeout has broken
+                promptFailure = Optional.of(failure);
+            }
+            throw failure;
+        }
+    }
+
+    /** Checks that the backend itself has failed acquire requests only for lack of time. */
+    void assertNoPromptFailure() {
+        promptFailure.ifPresent(failure -> {
+            throw new AssertionFailedError(
+                    "an acquire request to a working store failed long before its time limit", failure);
+        });
+    }
+
+    /** Returns true if a wait ended during an acquire request or before the first one. Fails as {@link #assertNoPromptFailure} does. */
+    boolean ranOutOfTime() {
+        assertNoPromptFailure();
+        return timedOut || acquires.get() == 0;
     }
 
     @Override

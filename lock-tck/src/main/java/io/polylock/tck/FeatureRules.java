@@ -39,40 +39,47 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("HND-1 MUST pass a lock from the giver to the heir in one step, with a new TTL")
     void hnd1_passesTheLockOn() throws Exception {
         LockBackend backend = environment().backend();
         Handover handover = environment().feature(backend, Handover.class);
-        time().repeatIfLate(() -> {
-            LockRequest giver = acquire(backend, environment().newLockName(), time().ttl());
-            LockRequest nextHolder =
-                    environment().request(giver.name().value(), time().ttl().multipliedBy(2));
-            long start = time().nanos();
-            Acquisition handed = handover.handOver(giver.owner(), nextHolder);
-            time().elapse(time().ttl());
-            Ownership asGiver = backend.renew(giver);
-            Acquisition other =
-                    backend.tryAcquire(environment().request(giver.name().value(), time().ttl()));
-            time().requireWithin(start, time().ttl().multipliedBy(2));
+        assertLongerTtlCounts(backend, handover);
+        assertShorterTtlCounts(backend, handover);
+    }
 
-            assertGranted(handed);
-            assertEquals(Ownership.OTHER_OWNER, asGiver, "the answer to the giver after the hand-over");
-            assertContended(other);
-            assertHeld(backend.release(nextHolder));
-        });
+    private void assertLongerTtlCounts(LockBackend backend, Handover handover) {
+        String name = freeLock(backend);
+        long acquired = time().nanos();
+        LockRequest giver = acquire(backend, name, time().ttl());
+        LockRequest heir = environment().request(name, time().ttl().multipliedBy(2));
 
-        LockRequest giver = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
+        long start = time().nanos();
+        assertGranted(time().observe(acquired, giver.ttl(), () -> handover.handOver(giver.owner(), heir)));
+        time().elapse(giver.ttl());
+
+        assertOtherOwner(start, heir.ttl(), () -> backend.renew(giver), "a renewal by the giver after the hand-over");
+        assertContended(time().observe(
+                        start,
+                        heir.ttl(),
+                        () -> backend.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
+        assertHeldWithin(start, heir.ttl(), () -> backend.release(heir));
+    }
+
+    private void assertShorterTtlCounts(LockBackend backend, Handover handover) {
+        Duration ttl = time().scaled(BRIEF);
+        LockRequest giver = acquire(backend, freeLock(backend), TestTime.LONG_TTL);
         LockRequest nextHolder =
-                Requests.withLabel(environment().request(giver.name().value(), BRIEF), "heir");
-        assertGranted(handover.handOver(giver.owner(), nextHolder));
+                Requests.withLabel(environment().request(giver.name().value(), ttl), "heir");
+        assertGranted(time().observe(time().nanos(), ttl, () -> handover.handOver(giver.owner(), nextHolder)));
         backend.feature(Inspection.class)
                 .flatMap(inspection -> inspection.inspect(nextHolder.name(), TestTime.TIMEOUT))
                 .flatMap(Holder::label)
                 .ifPresent(label -> assertEquals("heir", label, "the label of a lock that was handed over"));
-        time().elapse(BRIEF.plus(ExpiryRules.GRACE));
+        time().elapse(ttl.plus(ExpiryRules.GRACE));
         assertTrue(
                 environment().isFree(backend, nextHolder.name().value()),
-                "a lock that was handed over for " + BRIEF + " is still taken " + ExpiryRules.GRACE
+                "a lock that was handed over for " + ttl + " is still taken " + ExpiryRules.GRACE
                         + " after the end of that TTL; the longer TTL of the giver must not count");
     }
 
@@ -107,11 +114,12 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("HND-3 MUST answer a repeated hand-over like the first")
     void hnd3_aRepeatedHandoverIsTheSame() {
         LockBackend backend = environment().backend();
         Handover handover = environment().feature(backend, Handover.class);
-        LockRequest giver = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest giver = acquire(backend, freeLock(backend), TestTime.LONG_TTL);
         LockRequest nextHolder = environment().request(giver.name().value(), TestTime.LONG_TTL);
 
         Acquisition first = handover.handOver(giver.owner(), nextHolder);
@@ -122,12 +130,13 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "INS-1 MUST show who holds a lock, for how much longer and with which fencing token, and no holder when the lock is free")
     void ins1_showsTheHolder() {
         LockBackend backend = environment().backend();
         Inspection inspection = environment().feature(backend, Inspection.class);
-        LockName name = new LockName(environment().newLockName());
+        LockName name = new LockName(freeLock(backend));
         assertEquals(Optional.empty(), inspection.inspect(name, TestTime.TIMEOUT));
 
         for (String label : List.of("first", "second")) {
@@ -172,7 +181,7 @@ abstract class FeatureRules extends RuleGroup {
         String prefix = environment().newLockName();
         for (int i = 0; i < 120; i++) {
             char letter = (char) ((i % 2 == 0 ? 'A' : 'a') + i % 26);
-            LockRequest owner = acquire(backend, prefix + letter + i, TestTime.LONG_TTL);
+            LockRequest owner = acquire(backend, prefix + letter + i, TestTime.LONGER_TTL);
             if (i % 4 < 2) {
                 held.add(owner.name().value());
             } else {

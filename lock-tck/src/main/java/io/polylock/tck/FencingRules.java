@@ -2,6 +2,7 @@
 package io.polylock.tck;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.DistributedLock;
@@ -11,10 +12,12 @@ import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.tck.history.Hold;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -41,49 +44,59 @@ abstract class FencingRules extends RuleGroup {
     }
 
     private long grant(LockBackend backend, LockRequest request) {
-        return assertGranted(backend.tryAcquire(request))
+        return grantWithinTtl(backend, request)
                 .fencingToken()
                 .orElseThrow(
                         () -> new AssertionError("a grant has no fencing token although the backend declares Fencing"));
     }
 
-    private static void assertIncreasing(List<Long> tokens) {
-        for (int i = 1; i < tokens.size(); i++) {
-            assertTrue(tokens.get(i) > tokens.get(i - 1), "the fencing tokens do not increase: " + tokens);
-        }
+    /** Grants a lock, and checks at once that its fencing token is larger than the previous one. Returns the token. */
+    private long grantAfter(long previous, LockBackend backend, LockRequest request) {
+        long token = grant(backend, request);
+        assertTrue(token > previous, "the fencing tokens do not increase: " + token + " follows " + previous);
+        return token;
     }
 
     @Test
     @DisplayName(
             "FEN-1 MUST give every grant a larger fencing token than all earlier grants of the lock, after a release, after an expiry, and from any client")
     void fen1_tokensIncrease() {
-        LockBackend one = backendWithFencing();
-        LockBackend two = environment().backend();
+        List<LockBackend> clients = List.of(backendWithFencing(), environment().backend());
         String name = environment().newLockName();
-        List<Long> tokens = new ArrayList<>();
+
+        long token = 0;
         for (int i = 0; i < 10; i++) {
-            LockBackend backend = i % 2 == 0 ? one : two;
-            LockRequest request = environment().request(name, i % 5 == 4 ? SHORT : TestTime.LONG_TTL);
-            tokens.add(grant(backend, request));
-            if (i % 5 == 4) {
-                time().elapse(SHORT.multipliedBy(2));
-            } else {
-                assertHeld(backend.release(request));
-            }
+            // a client follows itself and the other one, after a release and after an expiry
+            LockBackend backend = clients.get(i / 2 % 2);
+            token = i % 3 == 2 ? grantAndLetExpire(token, backend, name) : grantAndRelease(token, backend, name);
         }
-        assertIncreasing(tokens);
+    }
+
+    private long grantAndRelease(long previous, LockBackend backend, String name) {
+        LockRequest request = environment().request(name, TestTime.LONG_TTL);
+        long token = grantAfter(previous, backend, request);
+        assertHeld(backend.release(request));
+        return token;
+    }
+
+    private long grantAndLetExpire(long previous, LockBackend backend, String name) {
+        Duration ttl = time().scaled(SHORT);
+        long token = grantAfter(previous, backend, environment().request(name, ttl));
+        time().elapse(ttl.plus(SHORT));
+        return token;
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "FEN-2 MUST keep the fencing token of a lease unchanged for its whole life, even after a successor got a larger one")
     void fen2_aLeaseKeepsItsToken() throws Exception {
-        backendWithFencing();
+        LockBackend backend = backendWithFencing();
         LockManager manager = environment().manager();
-        String name = environment().newLockName();
-        Lease lease = acquireShortLease(manager, name, SHORT);
+        String name = freeLock(backend);
+        Lease lease = acquireShortLease(manager, name, time().scaled(SHORT));
         long token = token(lease);
-        time().elapse(SHORT.multipliedBy(2));
+        time().elapse(time().scaled(SHORT).plus(SHORT));
         Lease successor = assertAcquired(environment()
                 .lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -96,11 +109,12 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "FEN-3 MUST NOT change the fencing token of the holder when an attempt is refused or the lease is renewed")
     void fen3_refusedAttemptsDoNotChangeTheToken() {
         LockBackend backend = backendWithFencing();
-        LockRequest holder = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest holder = environment().request(freeLock(backend), TestTime.LONG_TTL);
         long token = grant(backend, holder);
         for (int i = 0; i < 10; i++) {
             assertContended(
@@ -116,38 +130,45 @@ abstract class FencingRules extends RuleGroup {
     void fen4_tokensFollowTheOrderOfLeases() {
         backendWithFencing();
         String name = environment().newLockName();
-        List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
+        Collection<Hold> history = new ConcurrentLinkedQueue<>();
+
         List<WorkerThread<Void>> threads = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             DistributedLock lock =
                     environment().lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL);
             threads.add(threads().start(() -> {
                 for (int round = 0; round < 10; round++) {
-                    lock.run(Duration.ofMinutes(1), lease -> tokens.add(token(lease)));
+                    boolean expires = round == 5;
+                    long invoked = time().nanos();
+                    Lease lease = (expires ? lock.withTtl(time().ttl()) : lock).acquire(Duration.ofMinutes(1));
+                    Hold hold = leases().hold(invoked, lease);
+                    assertFalse(hold.tokens().isEmpty(), "a grant has no fencing token");
+                    time().elapse(Duration.ofNanos(1_000)); // a lease without a duration has no place in the order
+                    history.add(expires ? hold : leases().release(hold, lease));
                 }
                 return null;
             }));
         }
         threads.forEach(thread -> threads().join(thread, Duration.ofMinutes(1)));
 
-        assertEquals(40, tokens.size());
-        assertIncreasing(tokens);
+        assertEquals(40, history.size());
+        assertNoFindings(history);
     }
 
     @Test
+    @OnEveryFreeLock
     @BreaksStore
     @DisplayName("FEN-5 MUST give larger fencing tokens even after the store has lost all its data")
     void fen5_tokensIncreaseAfterALossOfData() {
         LockBackend backend = backendWithFencing();
-        String name = environment().newLockName();
-        List<Long> tokens = new ArrayList<>();
+        String name = freeLock(backend);
+
+        long token = 0;
         for (int i = 0; i < 3; i++) {
-            LockRequest request = environment().request(name, TestTime.LONG_TTL);
-            tokens.add(grant(backend, request));
+            token = grantAfter(token, backend, environment().request(name, TestTime.LONG_TTL));
             environment().faults().forget();
             time().elapse(Duration.ofMillis(5));
         }
-        assertIncreasing(tokens);
     }
 
     @Test
@@ -157,15 +178,16 @@ abstract class FencingRules extends RuleGroup {
     void fen6_tokensIncreaseWhenTheClockGoesBack() {
         LockBackend backend = backendWithFencing();
         String name = environment().newLockName();
-        List<Long> tokens = new ArrayList<>();
+
+        long token = 0;
         for (int i = 0; i < 3; i++) {
-            LockRequest request = environment().request(name, TestTime.LONG_TTL);
-            tokens.add(grant(backend, request));
-            assertHeld(backend.release(request));
+            token = grantAndRelease(token, backend, name);
             environment().faults().jumpClock(Duration.ofMinutes(-10));
         }
+        token = grantAndLetExpire(token, backend, name);
+        grantAndRelease(token, backend, name);
+
         environment().faults().jumpClock(Duration.ofMinutes(30));
-        assertIncreasing(tokens);
     }
 
     @Test
@@ -184,18 +206,24 @@ abstract class FencingRules extends RuleGroup {
                 other - first >= 40_000,
                 "the first token " + other + " of a new lock does not follow the clock, because another lock had token "
                         + first + " 50 ms earlier; after a loss of data the store would repeat tokens");
-        long next = grant(backend, environment().request(known.name().value(), TestTime.LONG_TTL));
+        long next = grantAndLetExpire(first, backend, known.name().value());
         assertTrue(
                 next - first >= 40_000,
                 "token " + next + ", 50 ms after the same lock had token " + first + ", does not follow the clock");
+
+        long last = grantAndRelease(next, backend, known.name().value());
+        assertTrue(
+                last - next >= 40_000,
+                "token " + last + " of a lock that expired with token " + next + " does not follow the clock");
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("FEN-8 MUST give the heir of a hand-over a larger fencing token than the giver")
     void fen8_anHeirHasALargerToken() {
         LockBackend backend = backendWithFencing();
         Handover handover = environment().feature(backend, Handover.class);
-        LockRequest giver = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest giver = environment().request(freeLock(backend), TestTime.LONG_TTL);
         long token = grant(backend, giver);
         LockRequest nextHolder = environment().request(giver.name().value(), TestTime.LONG_TTL);
 

@@ -4,6 +4,8 @@ package io.polylock.tck;
 /** Something that some rules need from the test harness or from its machine, in the words of the report. */
 enum HarnessCapability {
     UNREACHABLE("a store that cannot be reached"),
+    WRONG_PASSWORD("a client with a wrong password"),
+    PASSWORD_CHECK("a store that checks the password"),
     URL("a URL by which other processes open the store"),
     SHARED_CLOCK("a machine whose processes share a monotonic clock"),
     STOP("stopping a process"),

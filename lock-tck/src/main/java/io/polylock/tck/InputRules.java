@@ -47,6 +47,7 @@ abstract class InputRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "INP-2 MUST take every other name literally, even if the store interprets its characters or ignores differences in length, case, accents or blanks")
     void inp2_takesNamesLiterally() {
@@ -102,6 +103,8 @@ abstract class InputRules extends RuleGroup {
         names.add("\uD83D\uDD12".repeat(255 - unique.length()) + unique);
         String longestInBytes = unique + "\uD83D\uDD12".repeat(254 - unique.length());
         names.addAll(List.of(longestInBytes + "a", longestInBytes + "b"));
+
+        prepare(backend, names, environment().freeLock());
 
         List<LockRequest> held = names.stream()
                 .map(name -> acquire(backend, name, TestTime.LONG_TTL))

@@ -21,7 +21,12 @@ final class IsolatedThreadGroup {
 
     private IsolatedThreadGroup() {}
 
-    static void run(TestTime.RulePart rule) throws Exception {
+    /** The test of a rule. */
+    interface RuleBody {
+        void run() throws Exception;
+    }
+
+    static void run(RuleBody rule) throws Exception {
         FutureTask<Void> task = new FutureTask<>(() -> {
             rule.run();
             return null;

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
-import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -44,7 +42,7 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
         LockBackend other = environment().backend();
         DistributedLock lock = manager.lock(environment().newLockName()).withTtl(TestTime.LONG_TTL);
         Lease lease = assertAcquired(lock.tryAcquire());
-        LockRequest direct = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest direct = acquire(other, environment().newLockName(), TestTime.LONGER_TTL);
 
         for (int i = 0; i < 500; i++) {
             assertAcquired(environment()
@@ -65,33 +63,25 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
 
     private void acquireAndLetExpire(LockBackend backend) {
         try {
-            Acquisition unused =
-                    backend.tryAcquire(environment().request(environment().newLockName(), Duration.ofMillis(10)));
-        } catch (LockBackendException tooLate) {
+            grantWithinTtl(backend, environment().request(environment().newLockName(), Duration.ofMillis(10)));
+        } catch (TooLateException tooLate) {
             // a quorum does not grant a lock whose validity has ended; the locks on its nodes expire as well
         }
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "LOS-12 MUST renew a lease whichever way it was acquired: at once, after a wait, after another call of the same manager, or by a future")
     void los12_renewsEveryKindOfLease() throws Exception {
         List<Lease> leases = List.of(atOnce(), afterWaiting(), afterHandover(), byFuture());
         LockBackend other = environment().backend();
         long start = time().nanos();
-        long last = start;
+
         while (time().since(start).compareTo(ttl().multipliedBy(5).dividedBy(4)) < 0) {
-            List<Acquisition> answers = new ArrayList<>();
-            leases.forEach(lease -> answers.add(other.tryAcquire(environment().request(lease.lockName(), ttl()))));
-            boolean held = leases.stream().allMatch(Lease::isHeld);
-            time().requireWithin(last, ttl().dividedBy(3)); // otherwise the machine may have delayed a renewal
-            last = time().nanos();
-            answers.forEach(RuleGroup::assertContended);
-            assertTrue(held);
+            leases().assertExclusive(leases, other);
             time().elapse(Duration.ofMillis(50));
         }
-        leases.forEach(Lease::close);
+        leases.forEach(leases()::close);
     }
 
     private DistributedLock renewed(Queue queue) {
@@ -99,7 +89,7 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
     }
 
     private Lease atOnce() throws InterruptedException {
-        return assertAcquired(renewed(new Queue(environment().faultyBackend())).tryAcquire());
+        return acquireRenewedLease(environment().manager(), ttl());
     }
 
     private Lease afterWaiting() {
@@ -112,7 +102,8 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
 
     private Lease afterHandover() throws InterruptedException {
         Queue queue = new Queue(environment().faultyBackend());
-        Lease holder = assertAcquired(renewed(queue).tryAcquire());
+        Lease holder = assertAcquired(
+                queue.manager.lock(queue.name).withTtl(TestTime.LONG_TTL).tryAcquire());
         WorkerThread<Lease> nextHolder = queue.join(() -> renewed(queue).acquire(LONG_WAIT));
         holder.release();
         return threads().join(nextHolder, TestTime.TIMEOUT);
@@ -128,7 +119,6 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "LOS-13 MUST keep the other leases while the renewal of one lease hangs, and MUST report the loss of this one in time")
     void los13_aHangingRenewalAffectsOneLease() throws Exception {
@@ -147,19 +137,20 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
         };
         Collection<LossCause> losses = new ConcurrentLinkedQueue<>();
         List<Lease> leases = new ArrayList<>();
-        long start = time().nanos();
+
         for (int i = 0; i < 4; i++) {
-            Lease lease = assertAcquired(
-                    manager.lock(environment().newLockName()).withTtl(ttl()).tryAcquire());
+            Lease lease = acquireRenewedLease(manager, ttl());
             lease.onLost(losses::add);
             leases.add(lease);
         }
 
         time().elapse(ttl().multipliedBy(5).dividedBy(4));
-        long held = leases.stream().filter(Lease::isHeld).count();
         List<LossCause> causes = List.copyOf(losses);
-        time().requireWithin(start, ttl().multipliedBy(7).dividedBy(4)); // otherwise the machine was too slow
-        assertEquals(3, held, "leases that are still held, of four");
+        long held = leases.stream().filter(Lease::isHeld).count();
+        assertTrue(held < 4, "a lease is valid although its renewal was not answered within the TTL");
+        assertTrue(causes.stream().allMatch(LeaseChecks::isExpiry), () -> "the causes of the losses are " + causes);
+        time().assertInTime(held == 3, (4 - held) + " leases expired although the renewal of only one hung");
+        time().assertInTime(!causes.isEmpty(), "a loss was not reported at the end of the validity");
         assertEquals(List.of(LossCause.UNREACHABLE), causes);
     }
 
@@ -182,7 +173,7 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
 
     /** Acquires the lock, waits for a renewal, and drops the lease without a release. */
     private void holdAndDrop(DistributedLock lock) throws InterruptedException {
-        Lease lease = assertAcquired(lock.tryAcquire());
+        Lease lease = acquireWithin(Duration.ofMillis(300), lock);
         time().elapse(Duration.ofMillis(200));
         assertEquals(lock.name(), lease.lockName());
     }

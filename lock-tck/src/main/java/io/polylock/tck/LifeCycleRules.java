@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
+import io.polylock.LockEvent;
+import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.LossCause;
 import io.polylock.spi.LockBackend;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
@@ -79,20 +82,18 @@ abstract class LifeCycleRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("LIF-3 MUST wait during the close grace until holders have released their leases")
     void lif3_closingWaitsForHolders() throws Exception {
         LockManager manager = environment()
                 .manager(environment().backend(), options -> options.withCloseGrace(Duration.ofMinutes(1)));
-        Lease lease = assertAcquired(manager.lock(environment().newLockName())
-                .withTtl(time().renewedTtl())
-                .tryAcquire());
+        Lease lease = acquireRenewedLease(manager, time().renewedTtl());
 
         WorkerThread<Void> closer = close(manager);
         time().elapse(time().renewedTtl().multipliedBy(5).dividedBy(4));
-        assertTrue(lease.isHeld(), "the lease was not renewed during the close grace");
-        assertFalse(closer.result().isDone(), "close() did not wait for the release");
-        assertDoesNotThrow(lease::close);
+        boolean closed = closer.result().isDone();
+        leases().assertStillHeld(lease);
+        assertFalse(closed, "close() did not wait for the release");
+        leases().close(lease);
 
         threads().join(closer, TestTime.TIMEOUT);
     }
@@ -102,25 +103,23 @@ abstract class LifeCycleRules extends RuleGroup {
             "LIF-4 MUST NOT free a lock when the close grace ends while its holder still works: the lease is lost with CLOSED, and the stored lock ends by its TTL")
     void lif4_closingFreesNoHeldLock() throws Exception {
         LockBackend other = environment().backend();
-        time().repeatIfLate(() -> {
-            Duration ttl = time().ttl().multipliedBy(3).dividedBy(2);
-            LockManager manager = environment().manager();
-            String name = environment().newLockName();
-            long start = time().nanos();
-            Lease lease = assertAcquired(manager.lock(name).withTtl(ttl).tryAcquire());
-            List<LossCause> losses = recordLosses(lease);
+        Duration ttl = time().ttl().multipliedBy(3).dividedBy(2);
+        LockManager manager = environment().manager();
+        String name = environment().newLockName();
+        long start = time().nanos();
+        Lease lease = acquireWithin(ttl, manager.lock(name).withTtl(ttl));
+        List<LossCause> losses = recordLosses(lease);
 
-            threads().join(close(manager), TestTime.TIMEOUT);
+        threads().join(close(manager), TestTime.TIMEOUT);
 
-            assertFalse(lease.isHeld());
-            boolean free = environment().isFree(other, name);
-            time().requireWithin(start, ttl);
-            assertFalse(free, "closing the manager freed the lock");
-            time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.CLOSED)));
-            assertThrows(LeaseLostException.class, lease::close);
-            time().eventually("the stored lock ends", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, name));
-        });
+        assertFalse(lease.isHeld());
+        assertContended(
+                time().observe(start, ttl, () -> other.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
+        time().requireWithin(start, ttl.dividedBy(2)); // otherwise the lease may expire without the close
+        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.CLOSED)));
+        assertThrows(LeaseLostException.class, lease::close);
+        time().eventually("the stored lock ends", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, name));
     }
 
     @Test
@@ -187,7 +186,11 @@ abstract class LifeCycleRules extends RuleGroup {
     @DisplayName("LIF-7 MUST keep nothing in memory about a lock that nobody holds and for which no call waits")
     void lif7_namesDoNotPileUp() throws Exception {
         int names = 300;
-        LockManager manager = environment().manager();
+        UndoCounter undos = new UndoCounter();
+        // an undo lasts for the time limit of a request
+        LockManager manager = environment()
+                .manager(environment().backend(), options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2))
+                        .withListener(undos));
         LockBackend other = environment().backend();
         List<WeakReference<String>> used = new ArrayList<>();
         for (int i = 0; i < names; i++) {
@@ -215,6 +218,8 @@ abstract class LifeCycleRules extends RuleGroup {
                     .forEach(future -> threads().failure(future, TestTime.TIMEOUT));
         }
         time().elapse(Duration.ofMillis(100));
+        // a wait that ends during its request leaves an unknown outcome, and the undo needs the name
+        time().eventually("all undos have ended", TestTime.TIMEOUT.multipliedBy(3), () -> undos.running.get() == 0);
 
         int few = names / 10; // an idle thread may still have its last name on the stack
         for (int i = 0; i < 100 && alive(used) > few; i++) {
@@ -229,6 +234,16 @@ abstract class LifeCycleRules extends RuleGroup {
         manager.close();
     }
 
+    /** Counts the running undos. Keeps no event, because an event contains the name of its lock. */
+    private static final class UndoCounter implements LockListener {
+        private final AtomicInteger running = new AtomicInteger();
+
+        @Override
+        public void undo(LockEvent.Undo event) {
+            running.addAndGet(event.step() == LockEvent.UndoStep.STARTED ? 1 : -1);
+        }
+    }
+
     private static long alive(List<WeakReference<String>> used) {
         return used.stream().filter(name -> name.get() != null).count();
     }
@@ -240,9 +255,7 @@ abstract class LifeCycleRules extends RuleGroup {
 
     private void useAndClose() throws Exception {
         LockManager manager = environment().manager();
-        Lease lease = assertAcquired(manager.lock(environment().newLockName())
-                .withTtl(Duration.ofMillis(300))
-                .tryAcquire());
+        Lease lease = acquireRenewedLease(manager, Duration.ofMillis(300));
         lease.onLost(cause -> {});
         time().elapse(Duration.ofMillis(150)); // enough time for a renewal
         lease.release();

@@ -15,7 +15,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockEvent;
 import io.polylock.LockEvent.WokenBy;
 import io.polylock.LockManager;
-import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import java.time.Duration;
@@ -52,7 +51,6 @@ abstract class ListenerRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "OBS-1 MUST report to a listener, in order, that a lease was acquired, with its fencing token, renewed, with the remaining margin, and released, with the time for which it was held")
     void obs1_reportsTheLifeOfALease() throws Exception {
@@ -60,15 +58,15 @@ abstract class ListenerRules extends WaitingRuleGroup {
         LockManager manager = environment().manager(environment().backend(), listener);
         Duration ttl = time().renewedTtl();
         long start = time().nanos();
-        Lease lease = assertAcquired(
-                manager.lock(environment().newLockName()).withTtl(ttl).tryAcquire());
+        Lease lease = acquireRenewedLease(manager, ttl);
         long got = time().nanos();
         time().eventually(
                         "the lease is renewed",
                         TestTime.TIMEOUT,
-                        () -> listener.all(LockEvent.Renewed.class).size() > 1);
+                        () -> listener.all(LockEvent.Renewed.class).size() > 1 || !lease.isHeld());
+        leases().assertStillHeld(lease);
         Duration least = time().since(got);
-        lease.close();
+        leases().close(lease);
         Duration most = time().since(start);
         time().eventually("the release is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Released.class)
                 .isEmpty());
@@ -89,14 +87,13 @@ abstract class ListenerRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "OBS-2 MUST report to a listener, once for each call, that the lock was contended, and how the wait ended: how long it took and what woke the call")
     void obs2_reportsWaiting() {
         Queue queue = new Queue(environment().faultyBackend());
         OtherHolder holder = queue.acquireByOtherClient();
-        Duration wait = TestTime.SHORT_WAIT;
-        assertInstanceOf(LockTimeoutException.class, threads().failure(queue.join(wait), TestTime.TIMEOUT));
+        Duration wait = time().scaled(Duration.ofMillis(500));
+        assertTimedOut(queue.backend, threads().failure(queue.join(wait), TestTime.TIMEOUT));
         time().eventually("the timeout is reported", TestTime.TIMEOUT, () -> !queue.listener
                 .all(LockEvent.TimedOut.class)
                 .isEmpty());
@@ -134,18 +131,16 @@ abstract class ListenerRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "OBS-3 MUST report a loss to a listener, with its cause and the time for which the lease was held, before the release that finds the loss")
     void obs3_reportsALoss() throws Exception {
         RecordingListener listener = new RecordingListener();
         LockManager manager = environment().manager(environment().backend(), listener);
-        Lease lease = assertAcquired(environment()
-                .lockWithoutRenewal(manager, environment().newLockName(), time().ttl())
-                .tryAcquire());
+        Lease lease = acquireShortLease(manager, environment().newLockName(), time().ttl());
+        long granted = time().nanos();
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Lost.class)
                 .isEmpty());
-        time().elapse(time().ttl().dividedBy(4));
+        time().elapse(time().ttl().multipliedBy(5).dividedBy(4).minus(time().since(granted)));
         lease.release();
         time().eventually("the release is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Released.class)
                 .isEmpty());

@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Nested;
  *     }
  * }
  * }</pre>
- *   <li>Override {@link #url} and {@link #createUnreachableBackend} for the rules about processes and unreachable stores.
+ *   <li>Override {@link #url}, {@link #createUnreachableBackend} and {@link #createBackendWithWrongPassword} for the rules about
+ *       processes, unreachable stores and logins.
  *   <li>Override {@link #faults} for the rules about faults of the store and of its connections.
  *   <li>Override {@link #clock} if the store can take its time from a {@link io.polylock.memory.VirtualClock}: the rules then do
  *       not wait for real time.
@@ -37,11 +38,17 @@ import org.junit.jupiter.api.Nested;
  * <p>A rule is skipped as <em>feature absent</em> if the backend does not declare the feature that the rule is about. It is
  * skipped as <em>not verified</em> if the test harness does not override the method that the rule needs.
  *
+ * <p>A failed rule is never repeated. A rule whose observation came too late to prove anything is repeated, and is <em>not
+ * verified</em> after eight such attempts. It fails instead if the system property {@code polylock.tck.failIfLate} is {@code true}.
+ *
  * <p>On a slow machine or with a distant store, set the system property {@code polylock.tck.patience} to a factor from 1 to 100:
  * the tests wait that many times longer for expected events. The rules run in parallel, except those that break the store, if the
  * configuration parameter {@code junit.jupiter.execution.parallel.enabled} of JUnit is {@code true}.
  */
 public abstract class LockBackendTck {
+
+    /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */
+    public static final String REPEATED = "polylock.tck.repeated";
 
     private @Nullable TckEnvironment environment;
 
@@ -56,6 +63,14 @@ public abstract class LockBackendTck {
      * such a store is then not verified.
      */
     protected Optional<LockBackend> createUnreachableBackend() {
+        return Optional.empty();
+    }
+
+    /**
+     * Creates a client of the store under test whose login the store rejects. Use an account that failed logins cannot lock. Empty
+     * by default; the rule about a wrong password is then not verified.
+     */
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
         return Optional.empty();
     }
 
@@ -88,6 +103,11 @@ public abstract class LockBackendTck {
     /** Creates a manager. The tests of the test kit override this method to test a manager with a defect. */
     LockManager createManager(LockBackend backend, ManagerOptions options) {
         return LockManager.of(backend, options);
+    }
+
+    /** The tests of the test kit override this method to simulate a busy machine on a virtual clock. */
+    boolean simulatesStalls() {
+        return false;
     }
 
     @BeforeEach

@@ -9,7 +9,6 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.LossCause;
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
@@ -34,36 +33,46 @@ abstract class LossRules extends RuleGroup {
         return time().renewedTtl();
     }
 
-    private void assertLost(Lease lease, List<LossCause> losses, LossCause cause, Duration bound) {
-        time().eventually("the loss is reported", bound, () -> !losses.isEmpty());
+    private void assertLost(Lease lease, List<LossCause> losses, LossCause cause) {
+        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !losses.isEmpty());
         assertEquals(List.of(cause), losses);
         assertFalse(lease.isHeld());
         assertEquals(Duration.ZERO, lease.remaining());
     }
 
+    /** Waits until the manager has begun a renewal, which a stalled machine may prevent. */
+    private void awaitRenewal(FaultyBackend backend, List<LossCause> losses) {
+        time().eventually(
+                        "the lease is renewed or lost",
+                        TestTime.TIMEOUT,
+                        () -> backend.renews.get() > 0 || !losses.isEmpty());
+        time().assertInTime(backend.renews.get() > 0, "a lease expired before it was renewed");
+    }
+
+    /** Checks a loss that only the answer to a renewal reveals. The validity may end before that answer on a stalled machine. */
+    private void assertFoundLost(Lease lease, long validUntil, List<LossCause> losses, LossCause cause) {
+        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !losses.isEmpty());
+        boolean expired = LeaseChecks.isExpiry(losses.get(0)) && time().nanos() - validUntil >= 0;
+        time().assertInTime(!expired, "a lease expired before a renewal found its loss");
+        assertLost(lease, losses, cause);
+    }
+
     @Test
-    @NeedsProcessorTime
     @DisplayName("LOS-1 MUST keep a lease until it is released, by renewing it")
     void los1_renewsForAsLongAsTheLeaseIsHeld() throws Exception {
         LockBackend other = environment().backend();
-        String name = environment().newLockName();
-        Lease lease =
-                assertAcquired(environment().manager().lock(name).withTtl(ttl()).tryAcquire());
+        Lease lease = acquireRenewedLease(environment().manager(), ttl());
+        String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
 
         long start = time().nanos();
-        long last = start;
+
         while (time().since(start).compareTo(ttl().multipliedBy(5).dividedBy(4)) < 0) {
-            Acquisition answer = other.tryAcquire(environment().request(name, ttl()));
-            boolean held = lease.isHeld();
-            time().requireWithin(last, ttl().dividedBy(3)); // otherwise the machine may have delayed a renewal
-            last = time().nanos();
-            assertContended(answer);
-            assertTrue(held);
+            leases().assertExclusive(List.of(lease), other);
             time().elapse(Duration.ofMillis(50));
         }
 
-        lease.close();
+        leases().close(lease);
         assertEquals(List.of(), losses);
         assertTrue(environment().isFree(other, name));
     }
@@ -75,7 +84,7 @@ abstract class LossRules extends RuleGroup {
         DistributedLock lock =
                 environment().manager(backend).lock(environment().newLockName()).withTtl(ttl());
         for (int i = 0; i < 20; i++) {
-            assertAcquired(lock.tryAcquire()).close();
+            leases().close(acquireWithin(ttl(), lock));
         }
         int renews = backend.renews.get();
 
@@ -85,15 +94,10 @@ abstract class LossRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("LOS-3 MUST continue to renew a lease after a renewal failed, whatever the error was")
     void los3_oneFailureDoesNotEndRenewal() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
-        Lease lease = assertAcquired(environment()
-                .manager(backend)
-                .lock(environment().newLockName())
-                .withTtl(ttl())
-                .tryAcquire());
+        Lease lease = acquireRenewedLease(environment().manager(backend), ttl());
         AtomicInteger failures = new AtomicInteger();
         backend.onRenew = new FaultyBackend.Fault() {
             @Override
@@ -107,90 +111,96 @@ abstract class LossRules extends RuleGroup {
             }
         };
 
-        time().eventually("the lease is renewed again", ttl().multipliedBy(4), () -> failures.get() >= 5);
-
-        assertTrue(lease.isHeld());
-        lease.close();
+        time().eventually(
+                        "the lease is renewed again",
+                        ttl().multipliedBy(4),
+                        () -> failures.get() >= 5 || !lease.isHeld());
+        leases().assertStillHeld(lease);
+        leases().close(lease);
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "LOS-4 MUST report a loss with UNREACHABLE, at the latest at the end of the validity, when renewals are not answered")
     void los4_anUnreachableStoreIsALoss() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
-        Lease lease = assertAcquired(environment()
-                .manager(backend)
-                .lock(environment().newLockName())
-                .withTtl(ttl())
-                .tryAcquire());
-        List<LossCause> losses = recordLosses(lease);
         backend.onRenew = FaultyBackend.Fault.LOSE_REQUEST;
+        Lease lease = acquireRenewedLease(environment().manager(backend), ttl());
+        List<LossCause> losses = recordLosses(lease);
 
         time().eventually("the validity ends", ttl(), () -> !lease.isHeld());
-        assertLost(lease, losses, LossCause.UNREACHABLE, TestTime.TIMEOUT);
+
+        awaitRenewal(backend, losses);
+        assertLost(lease, losses, LossCause.UNREACHABLE);
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("LOS-5 MUST report a loss with TAKEN when a renewal finds another owner")
     void los5_aTakenLockIsALoss() throws Exception {
         LockBackend other = environment().backend();
         Inspection operator = environment().feature(other, Inspection.class);
-        String name = environment().newLockName();
-        Lease lease =
-                assertAcquired(environment().manager().lock(name).withTtl(ttl()).tryAcquire());
+        LockManager manager = environment().manager();
+        long start = time().nanos();
+        Lease lease = acquireRenewedLease(manager, ttl());
+        long validUntil = leases().validUntil(lease);
+        String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
-        assertTrue(operator.revoke(new LockName(name), TestTime.TIMEOUT).isPresent());
+        assertTrue(time().observe(start, ttl(), () -> operator.revoke(new LockName(name), TestTime.TIMEOUT))
+                .isPresent());
         LockRequest successor = acquire(other, name, TestTime.LONG_TTL);
+        boolean beforeTheRenewal = time().since(start).compareTo(ttl().dividedBy(4)) < 0;
 
-        assertLost(lease, losses, LossCause.TAKEN, TestTime.TIMEOUT);
+        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !losses.isEmpty());
         assertHeld(other.release(successor));
+        if (!beforeTheRenewal && losses.get(0) == LossCause.REVOKED) {
+            throw new TooLateException("a renewal came before the other owner had the lock");
+        }
+        assertFoundLost(lease, validUntil, losses, LossCause.TAKEN);
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("LOS-6 MUST report a loss with REVOKED when a renewal finds no lock although the TTL has not ended")
     void los6_aRevokedLockIsALoss() throws Exception {
         LockBackend other = environment().backend();
         Inspection operator = environment().feature(other, Inspection.class);
-        String name = environment().newLockName();
-        Lease lease =
-                assertAcquired(environment().manager().lock(name).withTtl(ttl()).tryAcquire());
+        LockManager manager = environment().manager();
+        long start = time().nanos();
+        Lease lease = acquireRenewedLease(manager, ttl());
+        long validUntil = leases().validUntil(lease);
+        String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
 
-        assertTrue(operator.revoke(new LockName(name), TestTime.TIMEOUT).isPresent());
+        assertTrue(time().observe(start, ttl(), () -> operator.revoke(new LockName(name), TestTime.TIMEOUT))
+                .isPresent());
 
-        assertLost(lease, losses, LossCause.REVOKED, TestTime.TIMEOUT);
+        assertFoundLost(lease, validUntil, losses, LossCause.REVOKED);
     }
 
     @Test
     @DisplayName("LOS-7 MUST report a loss with EXPIRED when a lease without renewal ends")
     void los7_aLeaseWithoutRenewalExpires() throws Exception {
-        Lease lease = acquireShortLease(environment().manager(), environment().newLockName(), Duration.ofMillis(200));
+        Lease lease = acquireShortLease(
+                environment().manager(),
+                environment().newLockName(),
+                time().ttl().dividedBy(2));
         List<LossCause> losses = recordLosses(lease);
 
-        assertLost(lease, losses, LossCause.EXPIRED, TestTime.TIMEOUT);
+        assertLost(lease, losses, LossCause.EXPIRED);
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "LOS-8 MUST end a lease with MAX_HOLD after its maximum hold, and the stored lock at most one TTL later")
     void los8_aMaximumHoldEndsTheLease() throws Exception {
         String name = environment().newLockName();
         Duration longest = ttl().dividedBy(2);
         long start = time().nanos();
-        Lease lease = assertAcquired(environment()
-                .manager()
-                .lock(name)
-                .withTtl(ttl())
-                .withMaxHold(longest)
-                .tryAcquire());
+        Lease lease = acquireWithin(
+                longest, environment().manager().lock(name).withTtl(ttl()).withMaxHold(longest));
         List<LossCause> losses = recordLosses(lease);
         LockBackend other = environment().backend();
 
-        assertLost(lease, losses, LossCause.MAX_HOLD, TestTime.TIMEOUT);
+        assertLost(lease, losses, LossCause.MAX_HOLD);
         assertTrue(
                 time().since(start).compareTo(longest) >= 0,
                 "the lease was lost too early, after " + time().since(start));
@@ -199,7 +209,6 @@ abstract class LossRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "LOS-9 MUST NOT make a lost lease valid again when a renewal is answered late, and MUST free the lock that this renewal extended")
     void los9_aLostLeaseStaysLost() throws Exception {
@@ -207,30 +216,37 @@ abstract class LossRules extends RuleGroup {
         // long enough for some time between the late answer and the end of the stored lock
         Duration ttl = ttl().multipliedBy(5).dividedBy(4);
         FaultyBackend backend = environment().faultyBackend();
-        String name = environment().newLockName();
-        Lease lease = assertAcquired(
-                environment().manager(backend).lock(name).withTtl(ttl).tryAcquire());
-        List<LossCause> losses = recordLosses(lease);
+
         AtomicLong renewed = new AtomicLong();
         AtomicBoolean answered = new AtomicBoolean();
         backend.onRenew = new FaultyBackend.Fault() {
             @Override
             public <T> T around(Supplier<T> request) {
                 renewed.set(time().nanos());
-                T answer = request.get();
-                time().elapse(ttl.multipliedBy(3).dividedBy(4));
-                answered.set(true);
-                return answer;
+                try {
+                    return request.get();
+                } finally {
+                    time().elapse(ttl.multipliedBy(3).dividedBy(4));
+                    answered.set(true);
+                }
             }
         };
 
-        assertLost(lease, losses, LossCause.UNREACHABLE, TestTime.TIMEOUT);
+        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+        List<LossCause> losses = recordLosses(lease);
+
+        awaitRenewal(backend, losses);
+        assertLost(lease, losses, LossCause.UNREACHABLE);
         time().eventually("the late answer has arrived", TestTime.TIMEOUT, answered::get);
-        boolean free = time().within(ttl.dividedBy(5), () -> environment().isFree(other, name));
-        time().requireWithin(renewed.get(), ttl);
-        assertTrue(free, "the lock that the late renewal extended was not freed");
+        boolean free = time().within(ttl.dividedBy(5), () -> {
+            assertFalse(lease.isHeld(), "the lease is valid again");
+            return environment().isFree(other, lease.lockName());
+        });
+
         assertFalse(lease.isHeld(), "the lease is valid again");
         assertEquals(1, losses.size());
+        time().requireWithin(renewed.get(), ttl);
+        time().assertInTime(free, "the lock that the late renewal extended was not freed at once");
     }
 
     @Test
@@ -238,20 +254,23 @@ abstract class LossRules extends RuleGroup {
             "LOS-10 MUST run each loss action once: at once if the lease was lost before the action was registered, and never after a release")
     void los10_aLossActionRunsOnce() throws Exception {
         LockManager manager = environment().manager();
-        Lease released = acquireShortLease(manager, environment().newLockName(), Duration.ofMillis(200));
+        Duration ttl = time().ttl().dividedBy(2);
+        long start = time().nanos();
+        Lease released = acquireShortLease(manager, environment().newLockName(), ttl);
         List<LossCause> afterRelease = recordLosses(released);
         released.release();
+        time().requireWithin(start, ttl.minus(drift(ttl))); // otherwise the lease may have expired first
 
-        Lease lost = acquireShortLease(manager, environment().newLockName(), Duration.ofMillis(200));
+        Lease lost = acquireShortLease(manager, environment().newLockName(), ttl);
         List<LossCause> before = recordLosses(lost);
         lost.onLost(cause -> {
             throw new IllegalStateException("the test kit lets a loss action fail");
         });
         List<LossCause> alsoBefore = recordLosses(lost);
-        assertLost(lost, before, LossCause.EXPIRED, TestTime.TIMEOUT);
+        assertLost(lost, before, LossCause.EXPIRED);
         List<LossCause> after = recordLosses(lost);
-        assertLost(lost, after, LossCause.EXPIRED, TestTime.TIMEOUT);
-        assertLost(lost, alsoBefore, LossCause.EXPIRED, TestTime.TIMEOUT);
+        assertLost(lost, after, LossCause.EXPIRED);
+        assertLost(lost, alsoBefore, LossCause.EXPIRED);
 
         time().elapse(Duration.ofMillis(300));
         assertEquals(1, before.size());

@@ -14,8 +14,10 @@ import io.polylock.LockHolder;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.ThreadLocks;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -164,22 +166,20 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
     void min1_keepsTheLockForItsMinimumHold() throws Exception {
         LockManager manager = environment().manager();
         LockBackend other = environment().backend();
-        time().repeatIfLate(() -> {
-            Duration minHold = time().ttl();
-            DistributedLock lock = environment()
-                    .lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL)
-                    .withMinHold(minHold);
-            long start = time().nanos();
-            assertAcquired(lock.tryAcquire()).close();
+        Duration minHold = time().ttl();
+        DistributedLock lock = environment()
+                .lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL)
+                .withMinHold(minHold);
+        long start = time().nanos();
+        assertAcquired(lock.tryAcquire()).close();
 
-            boolean free = environment().isFree(other, lock.name());
-            time().requireWithin(start, minHold);
-            assertFalse(free, "the lock is free before the end of its minimum hold");
-            time().eventually("the lock is free after its minimum hold", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, lock.name()));
-            Duration kept = time().since(start);
-            assertTrue(kept.compareTo(minHold) >= 0, "the lock was kept for " + kept + " and not for " + minHold);
-        });
+        LockRequest probe = environment().request(lock.name(), TestTime.LONG_TTL);
+        boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
+        assertFalse(free, "the lock is free before the end of its minimum hold");
+        time().eventually("the lock is free after its minimum hold", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, lock.name()));
+        Duration kept = time().since(start);
+        assertTrue(kept.compareTo(minHold) >= 0, "the lock was kept for " + kept + " and not for " + minHold);
     }
 
     @Test
@@ -187,29 +187,31 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
             "MIN-2 MUST NOT free a lock before the end of its minimum hold when the manager closes, and MUST NOT wait for that end")
     void min2_closingKeepsTheMinimumHold() throws Exception {
         LockBackend other = environment().backend();
-        time().repeatIfLate(() -> {
-            Duration minHold = time().ttl().multipliedBy(3).dividedBy(2);
-            LockManager manager = environment().manager();
-            DistributedLock lock = environment()
-                    .lockWithoutRenewal(manager, environment().newLockName(), time().ttl())
-                    .withMinHold(minHold);
-            long start = time().nanos();
-            assertAcquired(lock.tryAcquire()).close();
+        Duration minHold = time().ttl().multipliedBy(3).dividedBy(2);
+        LockManager manager = environment().manager();
+        DistributedLock lock = environment()
+                .lockWithoutRenewal(manager, environment().newLockName(), time().ttl())
+                .withMinHold(minHold);
+        long start = time().nanos();
+        leases().close(acquireWithin(minHold, lock));
+        long closing = time().nanos();
 
-            threads()
-                    .join(
-                            threads().start(() -> {
-                                manager.close();
-                                return true;
-                            }),
-                            TestTime.TIMEOUT);
+        threads()
+                .join(
+                        threads().start(() -> {
+                            manager.close();
+                            return true;
+                        }),
+                        TestTime.TIMEOUT);
 
-            boolean free = environment().isFree(other, lock.name());
-            time().requireWithin(start, minHold);
-            assertFalse(free, "closing the manager freed the lock");
-            time().eventually("the stored lock ends by its TTL", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, lock.name()));
-        });
+        time().assertInTime(
+                        time().since(closing).compareTo(minHold.dividedBy(2)) < 0,
+                        "close() waited for the end of the minimum hold");
+        LockRequest probe = environment().request(lock.name(), TestTime.LONG_TTL);
+        boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
+        assertFalse(free, "closing the manager freed the lock");
+        time().eventually("the stored lock ends by its TTL", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, lock.name()));
     }
 
     @Test

@@ -4,8 +4,8 @@ package io.polylock.tck;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Ends a rule that needs something which the test harness does not offer. The rule has neither passed nor failed. JUnit reports it as
- * skipped.
+ * Ends a rule that needs something which the test harness does not offer, or whose observations came too late in every attempt. The
+ * rule has neither passed nor failed. JUnit reports it as skipped.
  */
 public final class NotVerifiedException extends TestAbortedException {
 
@@ -21,6 +21,14 @@ public final class NotVerifiedException extends TestAbortedException {
     public NotVerifiedException(String hook) {
         super("not verified: the harness does not offer " + hook);
         this.hook = hook;
+    }
+
+    NotVerifiedException(TooLateException last) {
+        super(
+                "not verified: all " + RuleAttempts.MOST_ATTEMPTS + " attempts were too late, the last one because "
+                        + last.getMessage(),
+                last);
+        this.hook = "a machine and a store that answer in time";
     }
 
     /** Returns what the test harness does not offer, such as {@code "pausing the store"}. */

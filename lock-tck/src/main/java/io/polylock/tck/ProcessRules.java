@@ -7,22 +7,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.ReleaseOutcome;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.WorkerMain.Command;
-import io.polylock.tck.history.Findings;
-import io.polylock.tck.history.HistoryChecker;
 import io.polylock.tck.history.Hold;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.ResourceLockTarget;
+import org.opentest4j.AssertionFailedError;
 
 /**
  * PRO: processes that compete for a lock, and are killed or stopped while they hold it. The rules run one at a time, because they
@@ -45,11 +47,6 @@ abstract class ProcessRules extends RuleGroup {
         super(environment);
     }
 
-    private static void assertNoFindings(List<Hold> history) {
-        Findings findings = HistoryChecker.check(history);
-        assertTrue(findings.isEmpty(), findings::toString);
-    }
-
     @Test
     @DisplayName(
             "PRO-1 MUST keep the lock of a killed process taken until its TTL ends, and then give it to a waiting call with a larger fencing token")
@@ -59,27 +56,48 @@ abstract class ProcessRules extends RuleGroup {
         WorkerProcess waiter = workers.get(1);
         String name = environment().newLockName();
 
-        holder.send(Command.ACQUIRE, name, TTL.toMillis());
-        holder.report(ANSWER_TIMEOUT);
-        waiter.send(Command.ACQUIRE, name, TestTime.LONG_TTL.toMillis());
-        Hold killed = holder.currentReport(ANSWER_TIMEOUT).hold();
-        holder.kill();
-        assertTakenUntil(name, killed.validUntilNanos());
+        Hold killed = assertKeptAfter(holder::kill, holder, waiter, name);
+
         Hold nextHolder = waiter.report(TAKE_OVER).hold();
 
         assertNoFindings(List.of(killed, nextHolder));
     }
 
-    /** Checks that the lock is not free before this time. Polls the store itself, because a waiting call sends too few requests. */
-    private void assertTakenUntil(String name, long untilNanos) {
+    /**
+     * Lets a process acquire a lock, ends its renewals, and checks that the lock stays taken for as long as the lease is valid. The
+     * other process begins to wait only near the end, because its lease would otherwise hide a lock that was freed early.
+     */
+    private Hold assertKeptAfter(Runnable endRenewals, WorkerProcess holder, WorkerProcess waiter, String name) {
         LockBackend backend = environment().backend();
-        while (time().nanos() < untilNanos) {
-            boolean free = environment().isFree(backend, name);
-            if (time().nanos() < untilNanos) {
-                assertFalse(free, "the lock of the killed holder was free before its TTL ended");
-            }
+        Duration ttl = time().renewedTtl();
+        assertGrantedTo(holder, environment().newLockName()); // the first request of a process is slow
+        holder.send(Command.ACQUIRE, name, ttl.toMillis());
+        Hold hold = holder.report(ANSWER_TIMEOUT).hold();
+
+        endRenewals.run();
+        boolean endedInTime = time().since(hold.invokedNanos()).compareTo(ttl.dividedBy(3)) < 0;
+
+        boolean sawTheEnd = false;
+        while (!sawTheEnd && time().nanos() < hold.validUntilNanos()) {
             time().elapse(Duration.ofMillis(20));
+            long sent = time().nanos();
+            sawTheEnd = isTaken(backend, name, hold) && hold.validUntilNanos() - sent < ttl.toNanos() / 8;
         }
+        if (!endedInTime || !sawTheEnd) {
+            throw new TooLateException("the lock of a process was not observed at the end of its first validity");
+        }
+        waiter.send(Command.ACQUIRE, name, TestTime.LONG_TTL.toMillis());
+        return hold;
+    }
+
+    /** Asks for the lock of a lease. Fails if the lock is granted while the lease is valid. */
+    private boolean isTaken(LockBackend backend, String name, Hold hold) {
+        boolean taken =
+                backend.tryAcquire(environment().request(name, TestTime.LONG_TTL)) instanceof Acquisition.Contended;
+        assertTrue(
+                taken || time().nanos() >= hold.validUntilNanos(),
+                "the lock of a killed or stopped holder was free before its TTL ended");
+        return taken;
     }
 
     @Test
@@ -92,10 +110,7 @@ abstract class ProcessRules extends RuleGroup {
         LockBackend backend = environment().backend();
         String name = environment().newLockName();
 
-        stopped.send(Command.ACQUIRE, name, TTL.toMillis());
-        stopped.report(ANSWER_TIMEOUT);
-        waiter.send(Command.ACQUIRE, name, TestTime.LONG_TTL.toMillis());
-        stopped.stop();
+        assertKeptAfter(stopped::stop, stopped, waiter, name);
         waiter.report(TAKE_OVER);
         stopped.send(Command.REPORT); // the process answers as soon as it continues
         stopped.resume();
@@ -141,19 +156,27 @@ abstract class ProcessRules extends RuleGroup {
             "PRO-4 MUST distinguish processes with the same configuration: if two of them ask at the same moment, at most one gets the lock, in each of many races")
     void pro4_processesWithTheSameConfigurationExcludeEachOther() {
         List<WorkerProcess> workers = environment().workerProcesses(2);
-        Duration ahead = Duration.ofMillis(5);
+        LockBackend backend = environment().backend();
+        for (FreeLock state : FreeLock.values()) {
+            List<String> names =
+                    Stream.generate(environment()::newLockName).limit(40).toList();
+            prepare(backend, names, state);
+            race(workers, names, state);
+        }
+    }
 
-        int rounds = 40;
+    private static void race(List<WorkerProcess> workers, List<String> names, FreeLock state) {
+        Duration ahead = Duration.ofMillis(5);
+        int rounds = names.size();
         int won = 0;
-        for (int round = 0; round < rounds; round++) {
-            String name = environment().newLockName();
+        for (String name : names) {
             long start = System.nanoTime() + ahead.toNanos();
             workers.forEach(worker -> worker.send(Command.TRY, name, TestTime.LONG_TTL.toMillis(), start));
             List<WorkerProcess> winners = workers.stream()
                     .filter(worker -> worker.tryResult(ANSWER_TIMEOUT).isPresent())
                     .toList();
 
-            assertTrue(winners.size() <= 1, "both processes hold the lock");
+            assertTrue(winners.size() <= 1, "both processes got " + state);
             for (WorkerProcess winner : winners) {
                 won++;
                 winner.send(Command.RELEASE);
@@ -188,5 +211,48 @@ abstract class ProcessRules extends RuleGroup {
         Hold nextHolder = waiter.report(TAKE_OVER).hold();
 
         assertNoFindings(List.of(ended, nextHolder));
+    }
+
+    @Test
+    @DisplayName(
+            "PRO-6 MUST NOT let the time zone, locale or default charset of a process change the name, the TTL or the order of the fencing tokens of a lock")
+    void pro6_regionalSettingsChangeNothing() {
+        List<WorkerProcess> workers = environment().workerProcesses(2);
+        LockBackend backend = environment().backend();
+
+        for (int first = 0; first < 2; first++) {
+            for (FreeLock state : FreeLock.values()) {
+                // Turkish converts the case of I and i differently, and the default charsets encode the other letters
+                // differently
+                String name = environment().newLockName() + "/Ii\u00e9\uD55C";
+                prepare(backend, List.of(name), state);
+                assertSameLock(workers.get(first), workers.get(1 - first), backend, name);
+            }
+        }
+    }
+
+    private void assertSameLock(WorkerProcess holder, WorkerProcess other, LockBackend backend, String name) {
+        assertGrantedTo(holder, name);
+        assertTrue(tryAcquire(other, name).isEmpty(), other + " got the lock of " + holder);
+        assertContended(backend.tryAcquire(environment().request(name, TestTime.LONG_TTL)))
+                .freeIn()
+                .ifPresent(left -> assertTrue(
+                        left.compareTo(TestTime.LONG_TTL) <= 0,
+                        "the lock of " + holder + " has a remaining TTL of " + left));
+        holder.send(Command.RELEASE);
+        assertEquals(ReleaseOutcome.RELEASED.name(), holder.answer(ANSWER_TIMEOUT));
+
+        assertNoFindings(List.of(holder.currentReport(ANSWER_TIMEOUT).hold(), assertGrantedTo(other, name)));
+    }
+
+    private static Hold assertGrantedTo(WorkerProcess worker, String name) {
+        return tryAcquire(worker, name)
+                .orElseThrow(() -> new AssertionFailedError(worker + " did not get a free lock"))
+                .hold();
+    }
+
+    private static Optional<LeaseReport> tryAcquire(WorkerProcess worker, String name) {
+        worker.send(Command.TRY, name, TestTime.LONG_TTL.toMillis(), System.nanoTime());
+        return worker.tryResult(ANSWER_TIMEOUT);
     }
 }

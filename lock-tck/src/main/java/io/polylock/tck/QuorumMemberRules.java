@@ -42,11 +42,12 @@ abstract class QuorumMemberRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("QUO-1 MUST take the lock by a join as by an acquire request, and answer contended to other owners")
     void quo1_joiningTakesTheLock() {
         LockBackend backend = environment().backend();
         QuorumMember member = environment().feature(backend, QuorumMember.class);
-        LockRequest owner = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest owner = environment().request(freeLock(backend), TestTime.LONG_TTL);
 
         Vote.Joined joined = assertJoined(member.join(owner, Optional.empty()));
 
@@ -62,28 +63,35 @@ abstract class QuorumMemberRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName("QUO-2 MUST store the fencing token that it creates, so that a later join creates a larger one")
     void quo2_joiningStoresItsToken() {
         LockBackend backend = environment().backend();
         QuorumMember member = environment().feature(backend, QuorumMember.class);
-        String name = environment().newLockName();
+        String name = freeLock(backend);
         long last = 0;
         for (int i = 0; i < 5; i++) {
-            LockRequest owner = environment().request(name, TestTime.LONG_TTL);
+            boolean expires = i == 2;
+            LockRequest owner = environment().request(name, expires ? Duration.ofMillis(50) : TestTime.LONG_TTL);
             long token = assertJoined(member.join(owner, Optional.empty())).token();
             assertTrue(token > last, token + " is not larger than " + last);
             last = token;
-            assertHeld(backend.release(owner));
+            if (expires) {
+                time().elapse(owner.ttl().multipliedBy(3));
+            } else {
+                assertHeld(backend.release(owner));
+            }
         }
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "QUO-3 MUST confirm a larger token for the owner, answer a repeated confirm like the first, and create a still larger token afterwards")
     void quo3_confirmsForTheOwner() {
         LockBackend backend = environment().backend();
         QuorumMember member = environment().feature(backend, QuorumMember.class);
-        LockRequest owner = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest owner = environment().request(freeLock(backend), TestTime.LONG_TTL);
         Vote.Joined joined = assertJoined(member.join(owner, Optional.empty()));
         long token = joined.token() + 1_000;
 
@@ -155,12 +163,13 @@ abstract class QuorumMemberRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "QUO-7 MUST let the heir, and no other owner, join while the giver holds the lock, and give it a larger token")
     void quo7_onlyTheHeirJoinsWhileTheGiverHoldsTheLock() {
         LockBackend backend = environment().backend();
         QuorumMember member = environment().feature(backend, QuorumMember.class);
-        LockRequest giver = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest giver = environment().request(freeLock(backend), TestTime.LONG_TTL);
         Vote.Joined joined = assertJoined(member.join(giver, Optional.empty()));
         long giverToken = joined.token();
         LockRequest nextHolder = environment().request(giver.name().value(), TestTime.LONG_TTL);
@@ -226,11 +235,12 @@ abstract class QuorumMemberRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "QUO-11 MUST report whether the lock was free, held by the asking owner, or held by the giver before the join")
     void quo11_reportsThePreviousOwner() {
         QuorumMember member = environment().feature(environment().backend(), QuorumMember.class);
-        LockRequest giver = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest giver = environment().request(freeLock(environment().backend()), TestTime.LONG_TTL);
         LockRequest nextHolder = environment().request(giver.name().value(), TestTime.LONG_TTL);
         Optional<OwnerToken> from = Optional.of(giver.owner());
 

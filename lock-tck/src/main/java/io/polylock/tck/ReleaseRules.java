@@ -4,6 +4,7 @@ package io.polylock.tck;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,11 +13,17 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.ReleaseOutcome;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -25,6 +32,9 @@ import org.junit.jupiter.api.Test;
 abstract class ReleaseRules extends RuleGroup {
 
     private static final Duration SHORT = Duration.ofMillis(100);
+
+    /** The end of a TTL in which REL-10 must have made an observation. */
+    private static final Duration LAST_MOMENTS = Duration.ofMillis(70);
 
     ReleaseRules(Supplier<TckEnvironment> environment) {
         super(environment);
@@ -160,8 +170,8 @@ abstract class ReleaseRules extends RuleGroup {
     void rel7_aLateHolderIsInformed() throws Exception {
         LockManager manager = environment().manager();
         String name = environment().newLockName();
-        Lease late = acquireShortLease(manager, name, SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        Lease late = acquireShortLease(manager, name, time().scaled(SHORT));
+        time().elapse(time().scaled(SHORT).plus(SHORT));
         Lease successor = assertAcquired(environment()
                 .lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -184,8 +194,8 @@ abstract class ReleaseRules extends RuleGroup {
     void rel8_everyLeaseHasItsOwnToken() throws Exception {
         LockManager manager = environment().manager();
         String name = environment().newLockName();
-        Lease earlier = acquireShortLease(manager, name, SHORT);
-        time().elapse(SHORT.multipliedBy(2));
+        Lease earlier = acquireShortLease(manager, name, time().scaled(SHORT));
+        time().elapse(time().scaled(SHORT).plus(SHORT));
         Lease later = assertAcquired(environment()
                 .lockWithoutRenewal(manager, name, TestTime.LONG_TTL)
                 .tryAcquire());
@@ -202,25 +212,77 @@ abstract class ReleaseRules extends RuleGroup {
     void rel9_aReleaseIsOneStep() {
         LockBackend backend = environment().backend();
         LockBackend other = environment().backend();
-        Duration ttl = Duration.ofMillis(10);
-        Duration first = Duration.ofNanos(8_500_000);
-        Duration window = Duration.ofNanos(3_500_000);
-        int rounds = 70;
-        int freed = 0;
-        for (int round = 0; round < rounds; round++) {
-            String name = environment().newLockName();
-            long start = time().nanos();
-            LockRequest late = acquire(backend, name, ttl);
-            WorkerThread<LockRequest> next =
-                    threads().start(() -> acquireWhenFree(other, name, TestTime.LONG_TTL, Duration.ofNanos(50_000)));
-            Duration moment = first.plus(window.multipliedBy(round).dividedBy(rounds));
-            time().elapse(moment.minus(time().since(start)));
-            Object unused = ownershipIfAnswered(() -> backend.release(late));
-            LockRequest successor = threads().join(next, TestTime.TIMEOUT);
-            if (environment().isFree(other, name) || other.release(successor) != Ownership.HELD) {
-                freed++;
+
+        new ExpiryRace(this, backend, other)
+                .run(late -> ownershipIfAnswered(() -> backend.release(late)), successor -> {
+                    assertFalse(
+                            environment().isFree(other, successor.name().value()),
+                            "a late release freed the lock of its successor");
+                    assertHeld(other.release(successor));
+                });
+    }
+
+    @Test
+    @DisplayName(
+            "REL-10 MUST compare the owner token until the TTL ends, so that another owner cannot release, renew, hand over or acquire a lock that is about to expire")
+    void rel10_theOwnerIsComparedUntilTheEnd() {
+        LockBackend backend = environment().backend();
+        LockBackend other = environment().backend();
+
+        assertRefusedUntilTheEnd(backend, "released", stranger -> other.release(stranger) == Ownership.HELD);
+        assertRefusedUntilTheEnd(backend, "renewed", stranger -> other.renew(stranger) == Ownership.HELD);
+        other.feature(BatchRenewal.class)
+                .ifPresent(batch -> assertRefusedUntilTheEnd(
+                        backend, "renewed, in a batch,", stranger -> batch.renewAll(List.of(stranger))
+                                .contains(new RenewResult.Answered(Ownership.HELD))));
+        other.feature(Handover.class)
+                .ifPresent(handover -> assertRefusedUntilTheEnd(
+                        backend,
+                        "handed over",
+                        stranger -> handover.handOver(OwnerToken.random(), stranger) instanceof Acquisition.Granted));
+    }
+
+    /** Tests up to five leases, until one of them was observed in its last moments. A violation in any of them fails the rule. */
+    private void assertRefusedUntilTheEnd(LockBackend backend, String verb, Predicate<LockRequest> succeeds) {
+        for (int lease = 0; lease < 5; lease++) {
+            if (closestRefusal(backend, verb, succeeds).compareTo(time().scaled(LAST_MOMENTS)) <= 0) {
+                return;
             }
         }
-        assertEquals(0, freed, "successors whose lock a late release freed, of " + rounds);
+        throw new TooLateException(
+                "no request was answered in the last " + TestTime.millis(time().scaled(LAST_MOMENTS)) + " of a TTL");
+    }
+
+    /**
+     * Sends the request of a stranger again and again while a lease ends, and checks each time that the lock is still taken.
+     *
+     * @return the most that was left of the TTL at the last request that was checked
+     */
+    private Duration closestRefusal(LockBackend backend, String verb, Predicate<LockRequest> succeeds) {
+        Duration ttl = time().scaled(LAST_MOMENTS).multipliedBy(3);
+        Duration validity = ttl.minus(drift(ttl));
+        String name = environment().newLockName();
+        String violation = "another owner " + verb + " a lock shortly before the end of its TTL";
+        long start = time().nanos();
+        acquire(backend, name, ttl);
+        long granted = time().nanos();
+
+        Duration closest = ttl;
+        try {
+            while (true) {
+                Duration left = ttl.minus(time().since(granted));
+                Acquisition afterwards = time().observe(start, validity, () -> {
+                    assertFalse(succeeds.test(environment().request(name, TestTime.LONG_TTL)), violation);
+                    return backend.tryAcquire(environment().request(name, ttl));
+                });
+                assertInstanceOf(Acquisition.Contended.class, afterwards, violation + ", or acquired it");
+                closest = left;
+                time().elapse(Duration.ofMillis(3));
+            }
+        } catch (TooLateException validityEnded) {
+            time().eventually("the lock ends by the TTL of its owner", TestTime.TIMEOUT, () -> environment()
+                    .isFree(backend, name));
+            return closest;
+        }
     }
 }

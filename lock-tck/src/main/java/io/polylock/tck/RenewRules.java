@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -38,26 +37,23 @@ abstract class RenewRules extends RuleGroup {
     @DisplayName("REN-1 MUST restart the TTL when the owner renews its lock, and answer HELD")
     void ren1_restartsTheTtl() throws Exception {
         LockBackend backend = environment().backend();
-        time().repeatIfLate(() -> {
-            Duration ttl = time().ttl();
-            String name = environment().newLockName();
-            long start = time().nanos();
-            LockRequest owner = acquire(backend, name, ttl);
-            time().elapse(ttl.dividedBy(2));
-            long renewed = time().nanos();
-            Ownership found = backend.renew(owner);
-            time().requireWithin(start, ttl);
-            assertHeld(found);
+        // 400 ms more than whole seconds, also in a repetition, so that rounding up exceeds the grace
+        Duration ttl = Duration.ofSeconds(time().ttl().toMillis() / 500).plusMillis(400);
+        String name = environment().newLockName();
+        long start = time().nanos();
+        LockRequest owner = acquire(backend, name, ttl);
+        time().elapse(ttl.dividedBy(2));
+        long renewed = time().nanos();
+        assertHeldWithin(start, ttl, () -> backend.renew(owner));
+        long answered = time().nanos();
 
-            time().elapse(ttl.multipliedBy(3).dividedBy(4));
-            Acquisition other = backend.tryAcquire(environment().request(name, ttl));
-            time().requireWithin(renewed, ttl);
-            assertContended(other);
-            time().elapse(ttl.plus(ExpiryRules.GRACE).minus(time().since(renewed)));
-            assertTrue(
-                    environment().isFree(backend, name),
-                    "a lock that was renewed for " + ttl + " is still taken " + ExpiryRules.GRACE + " after its end");
-        });
+        time().elapse(ttl.multipliedBy(3).dividedBy(4));
+        assertContended(time().observe(
+                        renewed, ttl, () -> backend.tryAcquire(environment().request(name, ttl))));
+        time().elapse(ttl.plus(ExpiryRules.GRACE).minus(time().since(answered)));
+        assertTrue(
+                environment().isFree(backend, name),
+                "a lock that was renewed for " + ttl + " is still taken " + ExpiryRules.GRACE + " after its end");
     }
 
     @Test
@@ -67,9 +63,14 @@ abstract class RenewRules extends RuleGroup {
         String name = environment().newLockName();
         LockRequest late = acquire(backend, name, SHORT);
         time().elapse(SHORT.multipliedBy(2));
+        long start = time().nanos();
         acquire(backend, name, time().ttl());
 
-        assertEquals(Ownership.OTHER_OWNER, backend.renew(late.withTtl(TestTime.LONG_TTL)));
+        assertOtherOwner(
+                start,
+                time().ttl(),
+                () -> backend.renew(late.withTtl(TestTime.LONG_TTL)),
+                "a renewal by a late holder");
 
         time().eventually("the successor's TTL ends", TestTime.TIMEOUT, () -> environment()
                 .isFree(backend, name));
@@ -95,12 +96,14 @@ abstract class RenewRules extends RuleGroup {
         LockBackend backend = environment().backend();
         LockRequest expired = acquire(backend, environment().newLockName(), SHORT);
         LockRequest justExpired = acquire(backend, environment().newLockName(), SHORT);
+        long ended = time().nanos() + SHORT.toNanos();
         time().elapse(SHORT.plusMillis(20));
         // an exception is also correct: a quorum may not know the owner while its nodes end the lock one after another
         assertNotEquals(
                 Optional.of(Ownership.HELD),
                 ownershipIfAnswered(() -> backend.renew(justExpired)),
                 "a renewal 20 ms after the end of the TTL");
+        time().requireWithin(ended, time().scaled(SHORT));
         time().elapse(SHORT);
         assertEquals(
                 Ownership.ABSENT,
@@ -133,9 +136,12 @@ abstract class RenewRules extends RuleGroup {
     @DisplayName("REN-5 MUST count the TTL from the renewal, and MUST NOT add it to the remaining time")
     void ren5_countsTheTtlFromTheRenewal() {
         LockBackend backend = environment().backend();
+        long renewed = time().nanos();
         LockRequest owner = acquire(backend, environment().newLockName(), time().ttl());
         for (int i = 0; i < 50; i++) {
-            backend.renew(owner);
+            long sent = time().nanos();
+            assertHeldWithin(renewed, owner.ttl(), () -> backend.renew(owner));
+            renewed = sent;
         }
         time().eventually("the lock is free one TTL after its last renewal", TestTime.TIMEOUT, () -> environment()
                 .isFree(backend, owner.name().value()));
@@ -163,39 +169,45 @@ abstract class RenewRules extends RuleGroup {
         expected.put(environment().request(environment().newLockName(), time().ttl()), Ownership.ABSENT);
         expected.put(environment().request(successor.name().value(), time().ttl()), Ownership.OTHER_OWNER);
 
-        time().repeatIfLate(() -> {
-            long start = time().nanos();
-            LockRequest held = acquire(backend, environment().newLockName(), time().ttl());
-            LockRequest extended = acquire(backend, environment().newLockName(), time().ttl());
-            LockRequest others = acquire(backend, environment().newLockName(), time().ttl());
-            Map<LockRequest, Ownership> all = new LinkedHashMap<>(Map.of(held, Ownership.HELD));
-            all.putAll(expected);
-            all.put(extended.withTtl(TestTime.LONG_TTL), Ownership.HELD);
-            all.put(environment().request(others.name().value(), TestTime.LONG_TTL), Ownership.OTHER_OWNER);
-            time().elapse(time().ttl().dividedBy(2));
-            long renewed = time().nanos();
-            List<RenewResult> results = assertDoesNotThrow(
-                    () -> batch.renewAll(List.copyOf(all.keySet())), "a batch of " + all.size() + " renewals");
-            time().requireWithin(start, time().ttl());
-            assertResults(all, results);
+        long start = time().nanos();
+        LockRequest held = acquire(backend, environment().newLockName(), time().ttl());
+        LockRequest extended = acquire(backend, environment().newLockName(), time().ttl());
+        LockRequest others = acquire(backend, environment().newLockName(), time().ttl());
+        Map<LockRequest, Ownership> all = new LinkedHashMap<>(Map.of(held, Ownership.HELD));
+        all.putAll(expected);
+        all.put(extended.withTtl(TestTime.LONG_TTL), Ownership.HELD);
+        all.put(environment().request(others.name().value(), TestTime.LONG_TTL), Ownership.OTHER_OWNER);
+        time().elapse(time().ttl().dividedBy(2));
+        long renewed = time().nanos();
+        List<RenewResult> results = assertDoesNotThrow(
+                () -> batch.renewAll(List.copyOf(all.keySet())), "a batch of " + all.size() + " renewals");
+        // only the first result and the last two are about locks that may have expired
+        assertEquals(all.size(), results.size(), "results of a batch");
+        assertResults(expected, results.subList(1, results.size() - 2));
+        assertNotEquals(
+                new RenewResult.Answered(Ownership.HELD),
+                results.get(results.size() - 1),
+                "the renewal by another owner in a batch");
+        for (int own : new int[] {0, results.size() - 2}) {
+            assertNotEquals(
+                    new RenewResult.Answered(Ownership.OTHER_OWNER), results.get(own), "the answer to the last owner");
+        }
+        time().requireWithin(start, time().ttl());
+        assertResults(all, results);
 
-            time().elapse(time().ttl().multipliedBy(3).dividedBy(4));
-            Acquisition other =
-                    backend.tryAcquire(environment().request(held.name().value(), time().ttl()));
-            time().requireWithin(renewed, time().ttl());
-            assertContended(other);
-            time().elapse(time().ttl());
-            assertHeld(backend.release(extended));
-            assertTrue(
-                    environment().isFree(backend, others.name().value()),
-                    "a batch extended a lock that another owner held");
-        });
+        time().elapse(time().ttl().multipliedBy(3).dividedBy(4));
+        LockRequest other = environment().request(held.name().value(), time().ttl());
+        assertContended(time().observe(renewed, time().ttl(), () -> backend.tryAcquire(other)));
+        time().elapse(time().ttl());
+        assertHeld(backend.release(extended));
+        assertTrue(
+                environment().isFree(backend, others.name().value()),
+                "a batch extended a lock that another owner held");
         assertHeld(backend.release(notShortened));
         assertTrue(environment().isFree(backend, expired.name().value()), "a batch restored a lock that had expired");
     }
 
     private static void assertResults(Map<LockRequest, Ownership> expected, List<RenewResult> results) {
-        assertEquals(expected.size(), results.size(), "results of a batch");
         int index = 0;
         for (Ownership ownership : expected.values()) {
             assertEquals(
@@ -225,38 +237,25 @@ abstract class RenewRules extends RuleGroup {
     void ren8_aRenewalIsOneStep() {
         LockBackend backend = environment().backend();
         LockBackend other = environment().backend();
-        Duration ttl = Duration.ofMillis(10);
-        Duration successorTtl = Duration.ofMillis(200);
-        Duration first = Duration.ofNanos(8_500_000);
-        Duration window = Duration.ofNanos(3_500_000);
-        Duration pause = Duration.ofNanos(50_000);
-        int rounds = 70;
-        int extended = 0;
-        for (int round = 0; round < rounds; round++) {
-            String name = environment().newLockName();
-            long start = time().nanos();
-            LockRequest late = acquireWhenFree(backend, name, ttl, pause); // a quorum may need longer than this TTL
-            WorkerThread<LockRequest> next = threads().start(() -> acquireWhenFree(other, name, successorTtl, pause));
-            Duration moment = first.plus(window.multipliedBy(round).dividedBy(rounds));
-            time().elapse(moment.minus(time().since(start)));
-            Optional<Ownership> renewed = ownershipIfAnswered(() -> backend.renew(late.withTtl(TestTime.LONG_TTL)));
-            if (renewed.isEmpty() || renewed.get() == Ownership.HELD) {
-                Object unused = ownershipIfAnswered(() -> backend.release(late));
-            }
-            LockRequest successor = threads().join(next, TestTime.TIMEOUT);
-            LockRequest probe = environment().request(name, successorTtl);
-            Acquisition answer = other.tryAcquire(probe);
-            if (answer instanceof Acquisition.Contended contended
-                    && contended
-                            .freeIn()
-                            .filter(left -> left.compareTo(successorTtl) > 0)
-                            .isPresent()) {
-                extended++;
-            }
-            other.release(probe);
-            other.release(successor);
+
+        new ExpiryRace(this, backend, other).run(late -> renewAndRelease(backend, late), successor -> {
+            assertContended(other.tryAcquire(
+                            environment().request(successor.name().value(), SHORT)))
+                    .freeIn()
+                    .ifPresent(left -> assertTrue(
+                            left.compareTo(successor.ttl().plusSeconds(1)) <= 0,
+                            "a late renewal extended the lock of its successor"));
+            assertHeld(other.release(successor));
+        });
+    }
+
+    /** Releases the lock if the renewal may have been in time, so that the successor gets it. */
+    private static void renewAndRelease(LockBackend backend, LockRequest late) {
+        Optional<Ownership> renewed =
+                ownershipIfAnswered(() -> backend.renew(late.withTtl(TestTime.LONG_TTL.multipliedBy(2))));
+        if (renewed.orElse(Ownership.HELD) == Ownership.HELD) {
+            Object unused = ownershipIfAnswered(() -> backend.release(late));
         }
-        assertEquals(0, extended, "successors that a late renewal extended, of " + rounds);
     }
 
     @Test
@@ -274,30 +273,30 @@ abstract class RenewRules extends RuleGroup {
                         "the remaining TTL after a renewal for 365 days is " + left));
         assertHeld(backend.release(longest));
 
-        Duration odd = Duration.ofNanos(60_999_999);
-        int renewed = 0;
-        List<Duration> tooShort = new ArrayList<>();
-        for (int round = 0; round < 40 && renewed < 8; round++) {
-            LockRequest owner = acquire(backend, environment().newLockName(), Duration.ofMillis(50));
+        Duration ttl = time().scaled(Duration.ofMillis(50));
+        Duration odd = ttl.plusNanos(10_999_999);
+        List<Duration> kept = new ArrayList<>();
+        for (int round = 0; round < 40 && kept.size() < 8; round++) {
+            long acquired = time().nanos();
+            LockRequest owner = acquire(backend, environment().newLockName(), ttl);
             long start = time().nanos();
-            if (backend.renew(owner.withTtl(odd))
-                    == Ownership.HELD) { // otherwise the machine was slow, and the lock had expired
-                renewed++;
-                Duration kept = measureTtlSince(backend, owner.name().value(), start);
-                if (kept.compareTo(odd) < 0) {
-                    tooShort.add(kept);
-                }
+            if (ownershipIfAnswered(() -> backend.renew(owner.withTtl(odd))).equals(Optional.of(Ownership.HELD))) {
+                kept.add(measureTtlSince(backend, owner.withTtl(odd), start));
+                assertAtLeast(odd, kept, "the time for which a renewed lock was kept");
+            } else {
+                assertAtLeast(
+                        ttl, List.of(time().since(acquired)), "the time until the owner could not renew its lock");
             }
         }
-        assertEquals(8, renewed, "renewals before the end of a TTL of 50 ms");
-        assertTrue(
-                tooShort.size() <= TOLERATED_CLOCK_ERRORS,
-                () -> "renewals for " + odd + " kept the lock only for " + tooShort);
+        if (kept.size() < 8) {
+            throw new TooLateException(
+                    "only " + kept.size() + " of 40 renewals arrived within a TTL of " + TestTime.millis(ttl));
+        }
     }
 
-    private Duration measureTtlSince(LockBackend backend, String name, long start) {
-        time().elapse(Duration.ofMillis(58).minus(time().since(start)));
-        acquireWhenFree(backend, name, SHORT, Duration.ofNanos(100_000));
+    private Duration measureTtlSince(LockBackend backend, LockRequest renewal, long start) {
+        time().elapse(renewal.ttl().minusMillis(5).minus(time().since(start)));
+        acquireWhenFree(backend, renewal.name().value(), TestTime.LONG_TTL, Duration.ofNanos(100_000));
         return time().since(start);
     }
 }

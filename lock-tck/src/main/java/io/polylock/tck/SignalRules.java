@@ -34,11 +34,14 @@ abstract class SignalRules extends RuleGroup {
         LockBackend backend = environment().backend();
         ReleaseSignals signals = environment().feature(backend, ReleaseSignals.class);
         SignalCounter counter = new SignalCounter();
+        LockBackend other = environment().backend();
         LockRequest owner = acquire(environment().backend(), environment().newLockName(), TestTime.LONG_TTL);
         try (Subscription subscription = signals.watch(owner.name(), counter, TestTime.TIMEOUT)) {
             assertTrue(subscription != null && counter.signals.get() == 0, "a signal without a release");
-            assertHeld(environment().backend().release(owner));
+            long confirmed = time().nanos();
+            assertHeld(other.release(owner));
             time().eventually("the release is signalled", TestTime.TIMEOUT, () -> counter.signals.get() > 0);
+            time().requireWithin(confirmed, time().ttl());
         }
 
         int before = counter.signals.get();

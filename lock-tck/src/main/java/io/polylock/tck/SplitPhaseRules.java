@@ -32,13 +32,14 @@ abstract class SplitPhaseRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryFreeLock
     @DisplayName(
             "SPL-1 MUST give each request its own answer, the one that the operation would return, in whatever order the answers are read")
     void spl1_givesEachRequestItsAnswer() {
         LockBackend backend = environment().backend();
         SplitPhase split = environment().feature(backend, SplitPhase.class);
-        LockRequest held = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
-        LockRequest free = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest held = acquire(backend, freeLock(backend), TestTime.LONG_TTL);
+        LockRequest free = environment().request(freeLock(backend), TestTime.LONG_TTL);
         LockRequest otherOwner = environment().request(held.name().value(), TestTime.LONG_TTL);
 
         Pending<Acquisition> granted = split.tryAcquire(free);

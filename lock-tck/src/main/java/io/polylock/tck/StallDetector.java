@@ -24,6 +24,7 @@ final class StallDetector implements AutoCloseable {
 
     private final Thread thread = new Thread(this::measure, "tck-stall-detector");
     private final long startNanos = System.nanoTime();
+    private volatile long lastWakeNanos = startNanos;
     private volatile long longestDelayNanos;
     private volatile long totalDelayNanos;
     private volatile boolean closed;
@@ -39,27 +40,30 @@ final class StallDetector implements AutoCloseable {
 
     /** Returns true if the machine was so busy that a deadline may have passed for that reason alone. */
     boolean machineWasBusy() {
-        return longestDelayNanos >= STALL_NANOS || totalDelayNanos > (System.nanoTime() - startNanos) / SHARE_OF_TIME;
+        return longestDelayNanos() >= STALL_NANOS || totalDelayNanos > (System.nanoTime() - startNanos) / SHARE_OF_TIME;
+    }
+
+    /** Includes the present sleep, because the caller may get a processor before the sleeping thread does. */
+    private long longestDelayNanos() {
+        long lastWake = lastWakeNanos;
+        return Math.max(System.nanoTime() - lastWake, longestDelayNanos);
     }
 
     @Override
     public String toString() {
-        return "threads waited for a processor for " + Duration.ofNanos(totalDelayNanos) + " of "
-                + Duration.ofNanos(System.nanoTime() - startNanos) + ", and for "
-                + Duration.ofNanos(longestDelayNanos)
-                + " at most at a time";
+        return "threads waited for a processor for "
+                + TestTime.millis(Duration.ofNanos(Math.max(totalDelayNanos, longestDelayNanos())));
     }
 
     private void measure() {
-        long last = System.nanoTime();
         long sum = 0;
         while (!closed) {
             LockSupport.parkNanos(INTERVAL_NANOS);
             long now = System.nanoTime();
-            longestDelayNanos = Math.max(longestDelayNanos, now - last);
-            sum += Math.max(0, now - last - INTERVAL_NANOS);
+            longestDelayNanos = Math.max(longestDelayNanos, now - lastWakeNanos);
+            sum += Math.max(0, now - lastWakeNanos - INTERVAL_NANOS);
             totalDelayNanos = sum;
-            last = now;
+            lastWakeNanos = now;
         }
     }
 

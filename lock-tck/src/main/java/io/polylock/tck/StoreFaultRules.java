@@ -71,17 +71,22 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     private Lease renewedLease(String name) throws InterruptedException {
-        return assertAcquired(
-                environment().manager().lock(name).withTtl(time().renewedTtl()).tryAcquire());
+        return acquireWithin(
+                time().renewedTtl(), environment().manager().lock(name).withTtl(time().renewedTtl()));
     }
 
     /** Checks that the loss of the lease was reported once, and that its late release does not affect the successor. */
     private void assertLostToSuccessor(Lease lease, List<LossCause> losses, LockBackend other, LockRequest successor) {
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !losses.isEmpty());
         assertFalse(lease.isHeld());
-        assertEquals(ReleaseOutcome.NOT_HELD, lease.release());
+        ReleaseOutcome released = lease.release();
         assertEquals(1, losses.size(), "reports of the loss");
         assertHeld(other.renew(successor));
+        // without an answered renewal, the release is the request that finds the connection broken after a restart
+        time().assertInTime(
+                        released != ReleaseOutcome.UNKNOWN || !LeaseChecks.isExpiry(losses.get(0)),
+                        "a lease expired before a renewal found its loss, and its release was not answered");
+        assertEquals(ReleaseOutcome.NOT_HELD, released);
     }
 
     private LockRequest acquireAsSuccessor(LockBackend other, Lease before) {
@@ -110,7 +115,7 @@ abstract class StoreFaultRules extends RuleGroup {
                 acquire(backend, environment().newLockName(), TestTime.LONG_TTL).withAnswerWithin(REQUEST_TIMEOUT);
         DistributedLock lock =
                 environment().lockWithoutRenewal(manager(), environment().newLockName(), TestTime.LONG_TTL);
-        assertAcquired(lock.tryAcquire()).close();
+        acquireWithin(REQUEST_TIMEOUT, lock).close();
 
         faults().kill();
 
@@ -163,7 +168,6 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @BreaksStore
     @DisplayName(
             "STO-3 MUST report a lease as lost after the store restarted without data, and MUST NOT restore it; fencing tokens still increase")
@@ -190,7 +194,7 @@ abstract class StoreFaultRules extends RuleGroup {
         Duration ttl = time().renewedTtl();
         Duration answerWithin = ttl.dividedBy(5);
         Lease first =
-                assertAcquired(manager(answerWithin).lock(name).withTtl(ttl).tryAcquire());
+                acquireWithin(answerWithin, manager(answerWithin).lock(name).withTtl(ttl));
         AtomicInteger inside = new AtomicInteger();
         AtomicBoolean broken = new AtomicBoolean();
         List<WorkerThread<Boolean>> waiters = new ArrayList<>();
@@ -209,6 +213,7 @@ abstract class StoreFaultRules extends RuleGroup {
         }
 
         faults().pause();
+        boolean renewalDue = first.remaining().compareTo(ttl.dividedBy(2)) > 0;
         time().elapse(ttl.multipliedBy(3).dividedBy(2));
         boolean stillHeld = first.isHeld();
         faults().resume();
@@ -217,6 +222,9 @@ abstract class StoreFaultRules extends RuleGroup {
         waiters.forEach(waiter -> assertTrue(threads().join(waiter, TestTime.TIMEOUT)));
         assertFalse(broken.get(), "two owners held the lock at the same time");
         assertNotEquals(ReleaseOutcome.RELEASED, first.release());
+        if (!renewalDue) {
+            throw new TooLateException("a lease was almost over before the store was paused");
+        }
     }
 
     @Test
@@ -227,7 +235,7 @@ abstract class StoreFaultRules extends RuleGroup {
         LockBackend other = environment().backend();
         String name = environment().newLockName();
         DistributedLock lock = environment().lockWithoutRenewal(manager(), name, TestTime.LONG_TTL);
-        assertAcquired(lock.tryAcquire()).close();
+        acquireWithin(REQUEST_TIMEOUT, lock).close();
 
         faults().pause();
         Throwable end;
@@ -251,9 +259,9 @@ abstract class StoreFaultRules extends RuleGroup {
     @DisplayName("STO-6 MUST close within a bounded time while the store hangs, and end all waiting calls")
     void sto6_closingIsBounded() throws Exception {
         LockManager manager = manager();
-        Lease lease = assertAcquired(environment()
-                .lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL)
-                .tryAcquire());
+        Lease lease = acquireWithin(
+                REQUEST_TIMEOUT,
+                environment().lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL));
         DistributedLock another = manager.lock(environment().newLockName());
 
         faults().pause();
@@ -421,7 +429,6 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @UsesFaults
     @DisplayName(
             "STO-11 MUST grant a lock that ended early in the store to the next owner with a larger fencing token, and MUST report the loss to the previous holder, whose requests do not affect the successor")
@@ -438,7 +445,6 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @BreaksStore
     @DisplayName(
             "STO-12 MUST free the locks whose TTL has ended when the store's clock jumps forward, and MUST report the loss to their holders")
@@ -454,7 +460,6 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @BreaksStore
     @DisplayName(
             "STO-13 MUST keep other owners out when the store's clock is set back, and MUST NOT extend the validity of the lease")
@@ -462,7 +467,7 @@ abstract class StoreFaultRules extends RuleGroup {
         LockBackend other = environment().backend();
         String name = environment().newLockName();
         LockRequest kept = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
-        Lease lease = acquireShortLease(manager(), name, time().ttl());
+        Lease lease = acquireShortLease(environment().manager(), name, time().ttl());
         List<LossCause> losses = recordLosses(lease);
 
         faults().jumpClock(Duration.ofHours(-1));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.polylock.DistributedLock;
 import io.polylock.LockBackendException;
 import io.polylock.LockListener;
@@ -19,6 +21,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -28,16 +31,38 @@ import java.util.stream.IntStream;
  */
 final class TckEnvironment {
 
+    /** A first request may fail after this time limit, because clients have their own limit for opening a connection. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+
     private final LockBackendTck harness;
     private final TestTime time;
     private final WorkerThreads threads;
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private Consumer<String> injected = fault -> {};
+    private FreeLock freeLock = FreeLock.NEW;
     private boolean usedFaults;
 
     TckEnvironment(LockBackendTck harness) {
         this.harness = harness;
-        this.time = new TestTime(harness.clock());
+        this.time = new TestTime(harness.clock(), harness::simulatesStalls);
         this.threads = new WorkerThreads(time.clock());
+    }
+
+    /** Closes everything that the previous attempt of the rule has left, and begins the next one. */
+    void beginAttempt(int number, FreeLock state) {
+        close();
+        freeLock = state;
+        time.beginAttempt(number);
+    }
+
+    /** Sets the receiver of the names of the faults that the rule injects into the store. */
+    void reportFaultsTo(Consumer<String> receiver) {
+        injected = receiver;
+    }
+
+    /** The state of the locks with which this attempt begins. */
+    FreeLock freeLock() {
+        return freeLock;
     }
 
     TestTime time() {
@@ -62,13 +87,14 @@ final class TckEnvironment {
         if (time.isVirtual()) {
             return backend;
         }
-        LockRequest first = request(newLockName(), TestTime.TTL);
+        long start = time.nanos();
         try {
-            if (backend.tryAcquire(first) instanceof Acquisition.Granted) {
-                backend.release(first);
+            assertTrue(isFree(backend, newLockName()), "a new lock was not granted to the first request of a client");
+        } catch (RuntimeException | AssertionError e) {
+            if (!(e instanceof LockBackendException failure && time.isTimeout(failure, start, CONNECT_TIMEOUT))) {
+                closeLater(backend);
+                throw e;
             }
-        } catch (RuntimeException broken) {
-            // the rule reports it
         }
         return backend;
     }
@@ -77,13 +103,23 @@ final class TckEnvironment {
         return closeLater(harness.createUnreachableBackend().orElseThrow(HarnessCapability.UNREACHABLE::notOffered));
     }
 
+    LockBackend backendWithWrongPassword() {
+        return closeLater(
+                harness.createBackendWithWrongPassword().orElseThrow(HarnessCapability.WRONG_PASSWORD::notOffered));
+    }
+
     FaultyBackend faultyBackend() {
         return faultyBackend(Set.of());
     }
 
     /** Creates a client that hides some features of the backend. */
     FaultyBackend faultyBackend(Set<Class<? extends BackendFeature>> hidden) {
-        return new FaultyBackend(backend(), hidden);
+        return new FaultyBackend(backend(), hidden, time);
+    }
+
+    /** Wraps a client that the rule has already. */
+    FaultyBackend faultyBackend(LockBackend backend) {
+        return new FaultyBackend(backend, Set.of(), time);
     }
 
     LockManager manager() {
@@ -139,7 +175,7 @@ final class TckEnvironment {
     /** The hooks of the test harness. Their faults end with the test. */
     FaultInjector faults() {
         usedFaults = true;
-        return harness.faults();
+        return new ReportingFaults(harness.faults(), injected);
     }
 
     /** Creates a client whose connections can be broken, and opens a first connection. */
@@ -187,9 +223,11 @@ final class TckEnvironment {
      * keep the rest from being closed.
      */
     void close() {
+        time.endAttempt();
         List<AutoCloseable> steps = new ArrayList<>(open);
         open.clear();
         if (usedFaults) {
+            usedFaults = false;
             steps.add(0, new Healing(harness.faults()));
         }
         AssertionError failure = null;

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.LockException;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.memory.VirtualClock;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.opentest4j.AssertionFailedError;
 
 /**
- * The clock of one test, real or virtual, and the waits that are measured by it. Repeats parts of a rule that a slow machine has
- * disturbed, because a late look at a lock with a short TTL proves nothing. Thread-safe.
+ * The clock of one test, real or virtual, and the waits that are measured by it. Decides whether an observation came
+ * too late, because a late look at a lock with a short TTL proves nothing. Thread-safe.
  */
 final class TestTime {
 
@@ -22,6 +26,9 @@ final class TestTime {
 
     /** A TTL that does not end during a rule. */
     static final Duration LONG_TTL = Duration.ofSeconds(60);
+
+    /** A TTL that does not end during a rule with thousands of requests. */
+    static final Duration LONGER_TTL = LONG_TTL.multipliedBy(5);
 
     /** The time limit for events that are expected at once, long enough for a busy machine. */
     static final Duration TIMEOUT = TimeoutScale.stretch(Duration.ofSeconds(10));
@@ -36,16 +43,29 @@ final class TestTime {
     static final Duration SHORT_WAIT = TimeoutScale.stretch(Duration.ofMillis(500));
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
-    private static final int MOST_ATTEMPTS = 8;
+
     private static final int LARGEST_TTL_FACTOR = 8;
 
     private final LockClock clock;
+    private final BooleanSupplier simulatedStall;
+    private volatile Optional<StallDetector> stallDetector = Optional.empty();
 
     /** Doubled each time that the machine was too slow. */
     private volatile int ttlFactor = 1;
 
-    TestTime(LockClock clock) {
+    TestTime(LockClock clock, BooleanSupplier simulatedStall) {
         this.clock = clock instanceof VirtualClock ? clock : new ShiftedClock(clock);
+        this.simulatedStall = simulatedStall;
+    }
+
+    /** Begins an attempt of the rule. The first one has the number 1. */
+    void beginAttempt(int number) {
+        ttlFactor = Math.min(1 << (number - 1), LARGEST_TTL_FACTOR);
+        stallDetector = isVirtual() ? Optional.empty() : Optional.of(StallDetector.start());
+    }
+
+    void endAttempt() {
+        stallDetector.ifPresent(StallDetector::close);
     }
 
     /** The clock of the managers under test. */
@@ -58,14 +78,19 @@ final class TestTime {
         return clock instanceof VirtualClock;
     }
 
-    /** The TTL of a lock whose expiry a rule observes. Each repetition by {@link #repeatIfLate} doubles it. */
+    /** The TTL of a lock whose expiry a rule observes. Each repetition doubles it. */
     Duration ttl() {
         return TTL.multipliedBy(ttlFactor);
     }
 
-    /** The TTL of a lock that is renewed. Each repetition by {@link #repeatIfLate} doubles it. */
+    /** The TTL of a lock that is renewed. Each repetition doubles it. */
     Duration renewedTtl() {
         return RENEWED_TTL.multipliedBy(ttlFactor);
+    }
+
+    /** Stretches a TTL or a wait by the {@link TimeoutScale}, and doubles it with each of the first three repetitions. */
+    Duration scaled(Duration duration) {
+        return TimeoutScale.stretch(duration).multipliedBy(ttlFactor);
     }
 
     long nanos() {
@@ -97,7 +122,7 @@ final class TestTime {
         long start = nanos();
         while (!condition.getAsBoolean()) {
             if (since(start).compareTo(limit) > 0) {
-                return false;
+                return condition.getAsBoolean(); // the thread may have stalled since the last check
             }
             elapse(CHECK_INTERVAL);
         }
@@ -128,75 +153,71 @@ final class TestTime {
         moveWallClock(offset);
     }
 
-    /** Thrown when a result proves nothing, because the machine was too slow. */
-    static final class TooSlowException extends RuntimeException {
-
-        private static final long serialVersionUID = 1L;
-
-        TooSlowException(Duration took) {
-            super("the machine was too slow: " + took);
-        }
-
-        TooSlowException(StallDetector stallDetector, Throwable failure) {
-            super("the machine was too busy: " + stallDetector, failure);
-        }
-    }
-
-    /** A part of a rule that can be repeated. */
-    interface RulePart {
-        void run() throws Exception;
-    }
-
-    /**
-     * Repeats a part of a rule, with longer TTLs, if it ends with a {@link TooSlowException}. Fails after eight attempts.
-     *
-     * @see #requireWithin
-     */
-    void repeatIfLate(RulePart part) throws Exception {
-        TooSlowException last = new TooSlowException(Duration.ZERO);
-        for (int attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
-            try {
-                part.run();
-                return;
-            } catch (TooSlowException late) {
-                last = late;
-                ttlFactor = Math.min(2 * ttlFactor, LARGEST_TTL_FACTOR);
-            }
-        }
-        throw last;
-    }
-
-    /**
-     * Repeats a part of a rule that failed while the machine was so busy that a renewal or an answer may have come too late for
-     * that reason alone. Must not be used for mutual exclusion, because that holds on every machine.
-     */
-    void repeatIfStalled(RulePart part) throws Exception {
-        if (isVirtual()) {
-            part.run();
-            return;
-        }
-        repeatIfLate(() -> {
-            try (StallDetector stallDetector = StallDetector.start()) {
-                try {
-                    part.run();
-                } catch (AssertionError | LockException | IllegalStateException failure) {
-                    if (stallDetector.machineWasBusy()) {
-                        throw new TooSlowException(stallDetector, failure);
-                    }
-                    throw failure;
-                }
-            }
-        });
-    }
-
-    /**
-     * Ends a part of a rule with a {@link TooSlowException} if more time has passed than the limit. A rule calls this between an
-     * observation and the assertion about it, because a lock may have expired before a late observation.
-     */
+    /** Ends the attempt as too late if more time has passed than the limit. */
     void requireWithin(long startNanos, Duration limit) {
         Duration took = since(startNanos);
-        if (took.compareTo(limit) > 0) {
-            throw new TooSlowException(took);
+        if (took.compareTo(limit) >= 0) {
+            throw new TooLateException(
+                    "an observation that was needed within " + millis(limit) + " came after " + millis(took));
         }
+    }
+
+    /**
+     * Returns an observation that is meaningful only within the limit, such as a TTL. The rule must check it before the next one,
+     * because a late observation ends the attempt.
+     */
+    <T> T observe(long startNanos, Duration limit, Supplier<T> observation) {
+        return observe(startNanos, limit, observation, observed -> {});
+    }
+
+    /** As {@link #observe(long, Duration, Supplier)}, with a check of what must be true however late the observation is. */
+    <T> T observe(long startNanos, Duration limit, Supplier<T> observation, Consumer<T> atAnyTime) {
+        try {
+            T observed = observation.get();
+            atAnyTime.accept(observed);
+            requireWithin(startNanos, limit);
+            return observed;
+        } catch (LockBackendException failure) {
+            if (failure.outcome() != Outcome.REFUSED) {
+                requireWithin(startNanos, limit); // a quorum may not know the owner of a lock that is just expiring
+            }
+            throw failure;
+        }
+    }
+
+    /**
+     * Returns true if a request that has just failed has used up its time limit. Half of it counts, in whole milliseconds, because
+     * a backend divides the limit among its steps.
+     */
+    boolean isTimeout(LockBackendException failure, long sentNanos, Duration limit) {
+        return failure.outcome() != Outcome.REFUSED && since(sentNanos).toMillis() >= limit.toMillis() / 2;
+    }
+
+    /** Ends the attempt as too late if a request that has just failed has used up its time limit. */
+    void requireNoTimeout(LockBackendException failure, long sentNanos, Duration limit) {
+        if (isTimeout(failure, sentNanos, limit)) {
+            throw new TooLateException("a request used up its time limit of " + millis(limit));
+        }
+    }
+
+    /**
+     * Checks that background work, such as a renewal, was done before its deadline. If not, the attempt ends as too late on a busy
+     * machine and fails on any other. Must not be used for safety, because that holds on every machine.
+     *
+     * @param otherwise what has happened if the deadline was missed
+     */
+    void assertInTime(boolean done, String otherwise) {
+        if (done) {
+            return;
+        }
+        if (stallDetector.map(StallDetector::machineWasBusy).orElseGet(simulatedStall::getAsBoolean)) {
+            throw new TooLateException(
+                    otherwise + stallDetector.map(stalls -> " while " + stalls).orElse(""));
+        }
+        throw new AssertionFailedError(otherwise);
+    }
+
+    static String millis(Duration duration) {
+        return duration.toMillis() + " ms";
     }
 }

@@ -13,8 +13,10 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.ReleaseOutcome;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -201,6 +203,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         assertEquals(Outcome.NOT_APPLIED, failure.outcome());
         Duration took = time().since(start);
         assertTrue(took.compareTo(timeLimit.multipliedBy(2)) < 0, "the request took " + took);
+        assertThrows(LockBackendException.class, () -> manager.ping(TestTime.SHORT_WAIT), "a ping");
     }
 
     @Test
@@ -233,8 +236,11 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         LockBackend other = environment().backend();
         String name = environment().newLockName();
         LockRequest holder = acquire(other, name, TestTime.LONG_TTL);
-        DistributedLock lock = environment().lockWithoutRenewal(environment().manager(), name, TestTime.LONG_TTL);
+        RecordingListener listener = new RecordingListener();
+        DistributedLock lock = environment()
+                .lockWithoutRenewal(environment().manager(environment().backend(), listener), name, TestTime.LONG_TTL);
         WorkerThread<Lease> waiter = threads().start(() -> lock.acquire(Duration.ofMinutes(10)));
+        time().eventually("the call is in the queue", TestTime.TIMEOUT, () -> listener.contended() == 1);
         time().elapse(Duration.ofMillis(300));
 
         threads().interrupt(waiter);
@@ -283,13 +289,10 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @BreaksStore
     @DisplayName("FLT-12 MUST report a lease as lost when the store has lost its data")
     void flt12_aStoreWithoutItsDataIsALoss() throws Exception {
-        String name = environment().newLockName();
-        Lease lease = assertAcquired(
-                environment().manager().lock(name).withTtl(time().renewedTtl()).tryAcquire());
+        Lease lease = acquireRenewedLease(environment().manager(), time().renewedTtl());
 
         environment().faults().forget();
 
@@ -331,5 +334,39 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         Outcome outcome = failureWithin(bound, request).outcome();
         assertTrue(outcome != Outcome.REFUSED, "a store that hangs cannot refuse a request");
         return outcome;
+    }
+
+    @Test
+    @DisplayName("FLT-14 MUST report every request of a client with a wrong password as refused")
+    void flt14_aWrongPasswordIsRefused() {
+        LockBackend other = environment().backend();
+        LockRequest request = environment().request(environment().newLockName(), TestTime.LONG_TTL);
+        LockBackend backend;
+        try {
+            backend = environment().backendWithWrongPassword();
+        } catch (LockBackendException loginWhenOpened) {
+            assertEquals(Outcome.REFUSED, loginWhenOpened.outcome(), "opening a client with a wrong password");
+            return;
+        }
+
+        try {
+            Acquisition answer = backend.tryAcquire(request);
+            assertEquals(
+                    Ownership.HELD,
+                    other.release(request),
+                    "the lock after a client with a wrong password answered " + answer);
+            throw HarnessCapability.PASSWORD_CHECK.notOffered();
+        } catch (LockBackendException failure) {
+            assertEquals(Outcome.REFUSED, failure.outcome(), "an acquire request with a wrong password");
+        }
+        assertRefused(() -> backend.renew(request), "a renewal with a wrong password");
+        assertRefused(() -> backend.release(request), "a release with a wrong password");
+    }
+
+    private static void assertRefused(Executable request, String what) {
+        assertEquals(
+                Outcome.REFUSED,
+                assertThrows(LockBackendException.class, request, what).outcome(),
+                what);
     }
 }

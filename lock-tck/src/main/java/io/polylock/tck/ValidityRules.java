@@ -9,14 +9,16 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
+import io.polylock.LossCause;
 import io.polylock.spi.LockBackend;
+import io.polylock.tck.history.Hold;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -40,8 +42,26 @@ abstract class ValidityRules extends RuleGroup {
         };
     }
 
-    private static Duration drift(Duration ttl) {
-        return ttl.dividedBy(100).plusMillis(2);
+    /** As {@link #slow(Duration)}, and records when the last request that was answered had been sent. */
+    private FaultyBackend.Fault slow(Duration delay, AtomicLong lastSent) {
+        return new FaultyBackend.Fault() {
+            @Override
+            public <T> T around(Supplier<T> request) {
+                long sent = time().nanos();
+                T answer = slow(delay).around(request);
+                lastSent.set(sent);
+                return answer;
+            }
+        };
+    }
+
+    private void assertCountedFrom(AtomicLong sent, Duration ttl, Lease lease) {
+        long now = time().nanos();
+        Duration remaining = lease.remaining();
+        Duration most = ttl.minus(drift(ttl)).minusNanos(now - sent.get());
+        assertTrue(
+                remaining.isZero() || remaining.compareTo(most) <= 0,
+                remaining + " is more than TTL - drift - time since the request = " + most);
     }
 
     @Test
@@ -50,22 +70,18 @@ abstract class ValidityRules extends RuleGroup {
     void hon1_reportsTheWholeValidity() throws Exception {
         LockManager manager = environment().manager();
         Duration ttl = Duration.ofSeconds(20);
-        List<String> tooShort = new ArrayList<>();
+        List<Duration> reported = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             long start = time().nanos();
             Lease lease = assertAcquired(environment()
                     .lockWithoutRenewal(manager, environment().newLockName(), ttl)
                     .tryAcquire());
             Duration remaining = lease.remaining();
-            Duration roundTrip = time().since(start);
-
-            Duration least = ttl.minus(drift(ttl)).minus(roundTrip).minusNanos(2_000);
-            if (remaining.compareTo(least) < 0) {
-                tooShort.add(remaining + " is less than TTL - drift - round trip = " + least);
-            }
+            reported.add(remaining.plus(time().since(start)));
             lease.close();
         }
-        assertTrue(tooShort.size() <= TOLERATED_CLOCK_ERRORS, tooShort::toString);
+        assertAtLeast(
+                ttl.minus(drift(ttl)).minusNanos(2_000), reported, "the validity plus the duration of the request");
     }
 
     @Test
@@ -75,61 +91,56 @@ abstract class ValidityRules extends RuleGroup {
         FaultyBackend backend = environment().faultyBackend();
         LockManager manager = environment().manager(backend);
         Duration ttl = Duration.ofSeconds(20);
-        Duration delay = Duration.ofMillis(300);
-        backend.onAcquire = slow(delay);
+        AtomicLong sent = new AtomicLong();
+        backend.onAcquire = slow(Duration.ofMillis(300), sent);
 
-        WorkerThread<Duration> holder = threads().start(() -> assertAcquired(environment()
-                        .lockWithoutRenewal(manager, environment().newLockName(), ttl)
-                        .tryAcquire())
-                .remaining());
+        Lease lease = acquireShortLease(manager, environment().newLockName(), ttl);
 
-        Duration most = ttl.minus(drift(ttl)).minus(delay);
-        Duration remaining = threads().join(holder, TestTime.TIMEOUT);
-        assertTrue(remaining.compareTo(most) <= 0, remaining + " is more than TTL - drift - delay = " + most);
+        assertCountedFrom(sent, ttl, lease);
     }
 
     @Test
-    @NeedsProcessorTime
+    @OnEveryFreeLock
     @DisplayName("HON-3 MUST NOT report a lease as held after the store has granted the lock to another owner")
     void hon3_theValidityEndsBeforeTheLock() throws Exception {
         LockBackend other = environment().backend();
         LockManager manager = environment().manager();
-        Duration ttl = Duration.ofMillis(250);
-        for (int round = 0; round < 3; round++) {
-            String name = environment().newLockName();
-            Lease lease = assertAcquired(
-                    environment().lockWithoutRenewal(manager, name, ttl).tryAcquire());
-            time().elapse(ttl.minusMillis(15));
-            acquireWhenFree(other, name, TestTime.LONG_TTL, Duration.ofNanos(200_000));
-            assertFalse(lease.isHeld(), "the lease is still valid after another owner got the lock");
+        Duration ttl = time().scaled(Duration.ofMillis(250));
+        Duration end = time().scaled(Duration.ofMillis(15));
+
+        boolean sawTheEnd = false;
+        for (String name : freeLocks(other, 3)) {
+            Lease lease = acquireShortLease(manager, name, ttl);
+            long endBegins = leases().validUntil(lease) - end.toNanos();
+
+            for (long sent = time().nanos(); !leases().isTakenOver(lease, other); sent = time().nanos()) {
+                sawTheEnd |= sent - endBegins >= 0;
+                assertTrue(time().since(endBegins).compareTo(TestTime.TIMEOUT) < 0, "the lock did not become free");
+                // halves the distance to the end of the validity, and polls from there
+                time().elapse(Duration.ofNanos(Math.max(200_000, (endBegins - time().nanos()) / 2)));
+            }
+        }
+
+        if (!sawTheEnd) {
+            throw new TooLateException(
+                    "no request found the lock taken within " + TestTime.millis(end) + " of the end of a validity");
         }
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("HON-4 MUST count the validity of a renewed lease from before the renewal was sent")
     void hon4_aRenewalCountsFromBeforeItWasSent() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
         Duration ttl = time().renewedTtl().multipliedBy(4).dividedBy(3);
-        Duration delay = Duration.ofMillis(300);
-        Lease lease = assertAcquired(environment()
-                .manager(backend)
-                .lock(environment().newLockName())
-                .withTtl(ttl)
-                .tryAcquire());
-        backend.onRenew = slow(delay);
+        AtomicLong lastSent = new AtomicLong();
+        backend.onRenew = slow(Duration.ofMillis(300), lastSent);
+        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+        long firstEnd = time().nanos() + ttl.toNanos();
 
-        Duration before = lease.remaining();
-        Duration[] last = {before};
-        time().eventually("the lease is renewed", TestTime.TIMEOUT, () -> {
-            Duration now = lease.remaining();
-            boolean renewed = now.compareTo(last[0]) > 0;
-            last[0] = now;
-            return renewed;
-        });
+        time().eventually("the lease is renewed", TestTime.TIMEOUT, () -> leases().validUntil(lease) - firstEnd > 0);
 
-        Duration most = ttl.minus(drift(ttl)).minus(delay);
-        assertTrue(last[0].compareTo(most) <= 0, last[0] + " is more than TTL - drift - delay = " + most);
+        assertCountedFrom(lastSent, ttl, lease);
+        leases().assertStillHeld(lease);
         backend.onRenew = FaultyBackend.Fault.NONE;
         lease.release();
     }
@@ -165,83 +176,80 @@ abstract class ValidityRules extends RuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "HON-6 MUST NOT report a lease as held after the machine was suspended, until a renewal has confirmed the lease")
     void hon6_confirmsTheLeaseAfterASuspension() throws Exception {
+        FaultyBackend backend = environment().faultyBackend();
         Duration ttl = time().renewedTtl();
-        Lease lease = assertAcquired(environment()
-                .manager()
-                .lock(environment().newLockName())
-                .withTtl(ttl)
-                .tryAcquire());
-        assertTrue(lease.isHeld());
+        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+        List<LossCause> losses = recordLosses(lease);
+        leases().assertStillHeld(lease);
+        int renewals = backend.renews.get();
 
         time().moveWallClock(ttl.multipliedBy(2));
+        boolean valid = lease.isHeld() || !lease.remaining().isZero();
 
-        assertFalse(lease.isHeld(), "the lease is valid although the wall clock moved on by two TTLs");
-        assertEquals(Duration.ZERO, lease.remaining());
-        time().eventually("a renewal confirms the lease", ttl, lease::isHeld);
-        lease.close();
+        if (valid && backend.renews.get() > renewals) {
+            throw new TooLateException("a renewal confirmed the lease before it was observed");
+        }
+        assertFalse(valid, "the lease is valid although the wall clock moved on by two TTLs");
+        time().assertInTime(
+                        time().within(ttl, () -> lease.isHeld() || !losses.isEmpty()),
+                        "no renewal confirmed the lease within its TTL");
+        leases().assertStillHeld(lease);
+        leases().close(lease);
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("HON-7 MUST NOT extend the validity when the wall clock is set back")
     void hon7_theWallClockDoesNotExtendTheValidity() throws Exception {
-        Lease lease = assertAcquired(environment()
-                .lockWithoutRenewal(environment().manager(), environment().newLockName(), time().ttl())
-                .tryAcquire());
+        LockManager manager = environment().manager();
+        long start = time().nanos();
+        Lease lease = acquireShortLease(manager, environment().newLockName(), time().ttl());
 
         time().moveWallClock(Duration.ofHours(-1));
 
-        assertTrue(lease.isHeld());
+        assertTrue(time().observe(start, time().ttl().multipliedBy(9).dividedBy(10), lease::isHeld));
         time().elapse(time().ttl());
         assertFalse(lease.isHeld(), "the lease is valid after its TTL");
     }
-
-    /** The time from the return of a lease to the end of its validity. */
-    private record ValidPeriod(long fromNanos, long untilNanos) {}
 
     @Test
     @DisplayName("HON-8 MUST NOT let the validities of two leases of a lock overlap, even at the shortest TTL")
     void hon8_validitiesDoNotOverlap() {
         String name = environment().newLockName();
-        Queue<ValidPeriod> periods = new ConcurrentLinkedQueue<>();
+        Collection<Hold> history = new ConcurrentLinkedQueue<>();
+        int wanted = 40;
+        Duration ttl = time().scaled(Duration.ofMillis(10));
+        long start = time().nanos();
+
         List<WorkerThread<Void>> holders = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
+            FaultyBackend backend = environment().faultyBackend();
             DistributedLock lock =
-                    environment().lockWithoutRenewal(environment().manager(), name, Duration.ofMillis(10));
+                    environment().lockWithoutRenewal(environment().manager(backend), name, ttl);
             holders.add(threads().start(() -> {
-                while (periods.size() < 40) {
-                    acquirePeriod(lock).ifPresent(periods::add);
+                while (history.size() < wanted && time().since(start).compareTo(TestTime.TIMEOUT) < 0) {
+                    long invoked = time().nanos();
+                    try {
+                        lock.tryAcquire()
+                                .map(lease -> leases().hold(invoked, lease))
+                                .filter(Hold::lasted)
+                                .ifPresent(history::add);
+                    } catch (LockBackendException grantedTooLate) {
+                        backend.assertNoPromptFailure();
+                    }
                     time().elapse(Duration.ofNanos(200_000));
                 }
                 return null;
             }));
         }
-        holders.forEach(holder -> threads().join(holder, Duration.ofMinutes(1)));
+        holders.forEach(holder -> threads().join(holder, TestTime.TIMEOUT.multipliedBy(6)));
 
-        List<ValidPeriod> inOrder = new ArrayList<>(periods);
-        inOrder.sort(Comparator.comparingLong(ValidPeriod::fromNanos));
-        for (int i = 1; i < inOrder.size(); i++) {
-            long gap = inOrder.get(i).fromNanos - inOrder.get(i - 1).untilNanos;
-            assertTrue(gap >= 0, "the validities of two leases overlap by " + -gap + " ns");
-        }
-    }
-
-    /** Acquires the lock if it is free, and lets it expire. */
-    private Optional<ValidPeriod> acquirePeriod(DistributedLock lock) throws InterruptedException {
-        try {
-            return lock.tryAcquire()
-                    .map(lease -> {
-                        long now = time().nanos();
-                        return new ValidPeriod(now, now + lease.remaining().toNanos());
-                    })
-                    .filter(period ->
-                            period.untilNanos > period.fromNanos); // otherwise the validity ended before it was read
-        } catch (LockBackendException grantedTooLate) {
-            return Optional.empty();
+        assertNoFindings(history);
+        if (history.size() < wanted) {
+            throw new TooLateException(
+                    "only " + history.size() + " grants arrived within their TTL of " + TestTime.millis(ttl));
         }
     }
 }

@@ -106,8 +106,12 @@ abstract class WaitRules extends WaitingRuleGroup {
     void wai4_anExpiredLockIsGrantedToAWaitingCall() {
         Queue queue = new Queue(environment().faultyBackend());
         LockBackend other = environment().backend();
+        long start = time().nanos();
         acquire(other, queue.name, time().ttl());
-        boolean reportsExpiry = assertContended(other.tryAcquire(environment().request(queue.name, time().ttl())))
+        boolean reportsExpiry = assertContended(time().observe(
+                                start,
+                                time().ttl(),
+                                () -> other.tryAcquire(environment().request(queue.name, time().ttl()))))
                 .freeIn()
                 .isPresent();
 
@@ -317,7 +321,6 @@ abstract class WaitRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("WAI-11 MUST end all requests and subscriptions for a lock together with its last waiting call")
     void wai11_leavesNothingBehind() {
         Queue queue = new Queue(environment().faultyBackend());
@@ -327,7 +330,7 @@ abstract class WaitRules extends WaitingRuleGroup {
         CompletableFuture<Lease> cancelled = queue.joinAsync(LONG_WAIT);
         threads().interrupt(interrupted);
         cancelled.cancel(false);
-        assertInstanceOf(LockTimeoutException.class, threads().failure(late, TestTime.TIMEOUT));
+        assertTimedOut(queue.backend, threads().failure(late, TestTime.TIMEOUT));
         time().eventually("the subscription has ended", TestTime.TIMEOUT, () -> queue.backend.subscriptions() == 0);
         int requests = queue.backend.acquireRequests();
 
@@ -339,16 +342,19 @@ abstract class WaitRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName(
             "WAI-12 MUST tolerate false, duplicate and late release signals: each of them causes at most one request, and none moves a deadline")
     void wai12_toleratesWrongSignals() {
         Queue queue = queueWithSignals();
         OtherHolder holder = queue.acquireByOtherClient();
-        Duration wait = Duration.ofMillis(400);
+        Duration wait = time().scaled(Duration.ofMillis(400));
         long start = time().nanos();
         WorkerThread<Lease> waiter = threads().start(() -> queue.lock.acquire(wait));
-        queue.awaitSubscription(0);
+        time().eventually(
+                        "the call has a subscription",
+                        TestTime.TIMEOUT,
+                        () -> queue.backend.subscriptions() == 1
+                                || waiter.result().isDone());
         int signals = 0;
         while (!waiter.result().isDone() && time().since(start).compareTo(TestTime.TIMEOUT) < 0) {
             queue.backend.sendFalseSignals();
@@ -356,13 +362,15 @@ abstract class WaitRules extends WaitingRuleGroup {
             time().elapse(Duration.ofMillis(50));
         }
 
-        assertInstanceOf(LockTimeoutException.class, threads().failure(waiter, TestTime.TIMEOUT));
+        assertTimedOut(queue.backend, threads().failure(waiter, TestTime.TIMEOUT));
         Duration took = time().since(start);
         assertTrue(
                 took.compareTo(wait) >= 0 && took.compareTo(wait.plus(TestTime.BEFORE_SAFETY_POLL)) < 0,
                 "a wait of " + wait + " took " + took);
         int requests = queue.backend.acquireRequests();
         assertTrue(requests <= signals + 4, requests + " requests for " + signals + " false signals");
+        time().assertInTime(signals > 0, "a wait ended before it had a subscription");
+
         queue.backend.sendFalseSignals();
         time().elapse(Duration.ofMillis(100));
         assertEquals(requests, queue.backend.acquireRequests(), "requests after a late signal");
@@ -441,7 +449,6 @@ abstract class WaitRules extends WaitingRuleGroup {
     }
 
     @Test
-    @NeedsProcessorTime
     @DisplayName("WAI-15 MUST keep the deadline of a wait when the wall clock is changed")
     void wai15_deadlinesIgnoreTheWallClock() {
         Queue queue = new Queue(environment().faultyBackend());
@@ -454,9 +461,9 @@ abstract class WaitRules extends WaitingRuleGroup {
 
             time().moveWallClock(offset);
 
-            assertInstanceOf(LockTimeoutException.class, threads().failure(waiter, TestTime.BEFORE_SAFETY_POLL));
+            assertTimedOut(queue.backend, threads().failure(waiter, TestTime.BEFORE_SAFETY_POLL));
             Duration took = time().since(start);
-            assertInstanceOf(LockTimeoutException.class, threads().failure(future, TestTime.BEFORE_SAFETY_POLL));
+            assertTimedOut(queue.backend, threads().failure(future, TestTime.BEFORE_SAFETY_POLL));
             assertTrue(took.compareTo(wait) >= 0, "a wait of " + wait + " took " + took);
         }
     }

@@ -62,7 +62,7 @@ abstract class WaitingRuleGroup extends RuleGroup {
         <T> WorkerThread<T> join(Callable<T> waiting) {
             int before = listener.contended();
             WorkerThread<T> waiter = threads().start(waiting);
-            awaitContendedAfter(before);
+            awaitContendedAfter(before, waiter.result());
             return waiter;
         }
 
@@ -73,12 +73,21 @@ abstract class WaitingRuleGroup extends RuleGroup {
         CompletableFuture<Lease> joinAsync(Duration wait) {
             int before = listener.contended();
             CompletableFuture<Lease> future = lock.acquireAsync(wait);
-            awaitContendedAfter(before);
+            awaitContendedAfter(before, future);
             return future;
         }
 
-        private void awaitContendedAfter(int before) {
-            time().eventually("the call is in the queue", TestTime.TIMEOUT, () -> listener.contended() > before);
+        private void awaitContendedAfter(int before, CompletableFuture<?> call) {
+            time().eventually(
+                            "the call is in the queue",
+                            TestTime.TIMEOUT,
+                            () -> listener.contended() > before || call.isCompletedExceptionally());
+            if (listener.contended() == before) {
+                assertTimedOut(backend, threads().failure(call, TestTime.TIMEOUT));
+                time().assertInTime(
+                                time().within(TestTime.BEFORE_SAFETY_POLL, () -> listener.contended() > before),
+                                "a wait ended without a report that its lock was contended");
+            }
         }
 
         /**

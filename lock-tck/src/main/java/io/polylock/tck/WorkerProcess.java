@@ -65,6 +65,7 @@ final class WorkerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(SMALL_JVM);
+        command.addAll(Region.ofWorker(number).jvmOptions());
         command.addAll(List.of("-cp", classPath, WorkerMain.class.getName()));
         try {
             Process process =
@@ -143,9 +144,9 @@ final class WorkerProcess implements AutoCloseable {
         try {
             Optional<String> next = answers.poll(bound.toNanos(), TimeUnit.NANOSECONDS);
             if (next == null) {
-                throw new AssertionFailedError("worker " + number + " did not answer within " + bound + recentOutput());
+                throw new AssertionFailedError(this + " did not answer within " + bound + recentOutput());
             }
-            return next.orElseThrow(() -> new AssertionFailedError("worker " + number + " has ended" + recentOutput()));
+            return next.orElseThrow(() -> new AssertionFailedError(this + " has ended" + recentOutput()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new AssertionError("the test was interrupted", e);
@@ -178,7 +179,7 @@ final class WorkerProcess implements AutoCloseable {
     int exitCode(Duration bound) {
         try {
             if (!process.waitFor(bound.toNanos(), TimeUnit.NANOSECONDS)) {
-                throw new AssertionFailedError("worker " + number + " did not end within " + bound + recentOutput());
+                throw new AssertionFailedError(this + " did not end within " + bound + recentOutput());
             }
             return process.exitValue();
         } catch (InterruptedException e) {
@@ -224,6 +225,6 @@ final class WorkerProcess implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "worker " + number;
+        return "worker " + number + " (" + Region.ofWorker(number) + ")";
     }
 }

@@ -60,6 +60,9 @@ final class WorkerThreads {
         try {
             return await(future, limit);
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof TooLateException late) {
+                throw late;
+            }
             throw new AssertionError("a worker failed: " + e.getCause(), e.getCause());
         }
     }

@@ -10,6 +10,11 @@ enum DiskDefect {
     TOKENS_FROM_ONE("starts the fencing tokens again after an expiry"),
     BLIND_RELEASE("releases by name without comparing the owner token"),
     CHECK_THEN_ACT("checks and acquires a lock in two steps"),
+    CHECK_THEN_TAKE_OVER("checks and takes over an expired lock in two steps"),
+    LOCAL_TIME("stores and compares the local time of the process"),
+    LOCAL_TOKENS("creates fencing tokens from the local time of the process"),
+    LOCAL_DIGITS("derives the file of a lock with the digits of the default locale"),
+    DEFAULT_CHARSET("encodes names with the default charset"),
     OWNER_BY_CONFIGURATION("uses the same owner token for clients with the same configuration"),
     KEEPS_ALIVE("starts a thread that is not a daemon"),
     FREES_AT_EXIT("releases its locks in a shutdown hook");

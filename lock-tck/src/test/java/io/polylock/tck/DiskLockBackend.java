@@ -15,13 +15,16 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TimeZone;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -66,7 +69,9 @@ final class DiskLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        if (defect == DiskDefect.CHECK_THEN_ACT) {
+        if (defect == DiskDefect.CHECK_THEN_ACT
+                || (defect == DiskDefect.CHECK_THEN_TAKE_OVER
+                        && exclusively(request, file -> read(file).untilMicros > 0))) {
             boolean free = exclusively(request, file -> !read(file).isHeld(nowMicros()));
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
             return free
@@ -91,7 +96,12 @@ final class DiskLockBackend implements LockBackend {
     private Acquisition grant(FileChannel file, LockRequest request, Entry before) throws IOException {
         long now = nowMicros();
         boolean again = before.isHeld(now) && before.owner.equals(owner(request));
-        long next = defect == DiskDefect.TOKENS_FROM_ONE ? 1 : Math.max(before.token + 1, now);
+        long next =
+                switch (defect) {
+                    case TOKENS_FROM_ONE -> 1;
+                    case LOCAL_TOKENS -> now + zoneOffsetMicros();
+                    default -> Math.max(before.token + 1, now);
+                };
         long token = again ? before.token : next;
         write(file, new Entry(owner(request), ProcessHandle.current().pid(), end(request), token));
         return new Acquisition.Granted(OptionalLong.of(token));
@@ -145,12 +155,26 @@ final class DiskLockBackend implements LockBackend {
         };
     }
 
-    private static long nowMicros() {
-        return ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+    private long nowMicros() {
+        long utc = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+        return defect == DiskDefect.LOCAL_TIME ? utc + zoneOffsetMicros() : utc;
+    }
+
+    private static long zoneOffsetMicros() {
+        return TimeUnit.MILLISECONDS.toMicros(TimeZone.getDefault().getRawOffset());
+    }
+
+    private String fileName(String name) {
+        return switch (defect) {
+            case LOCAL_DIGITS ->
+                URLEncoder.encode(String.format(Locale.getDefault(), "%s.%d", name, name.length()), UTF_8);
+            case DEFAULT_CHARSET -> URLEncoder.encode(name, Charset.defaultCharset());
+            default -> URLEncoder.encode(name, UTF_8);
+        };
     }
 
     private <T> T exclusively(LockRequest request, Step<T> step) {
-        Path path = directory.resolve(URLEncoder.encode(request.name().value(), UTF_8));
+        Path path = directory.resolve(fileName(request.name().value()));
         synchronized (PROCESS_LOCK) {
             try (FileChannel file = FileChannel.open(
                     path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {

@@ -13,6 +13,11 @@ class HooklessTck extends MemoryTckTest {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.empty();
+    }
+
+    @Override
     protected FaultInjector faults() {
         return FaultInjector.NONE;
     }

@@ -18,6 +18,12 @@ final class KitTests {
                 .filter(method -> method.isAnnotationPresent(Test.class));
     }
 
+    static Method test(String rule) {
+        return all().filter(candidate -> rule(candidate).equals(rule))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("there is no rule " + rule));
+    }
+
     static Class<?> groupOf(Method test) {
         return groups().filter(group -> group.getSuperclass().equals(test.getDeclaringClass()))
                 .findFirst()

@@ -26,6 +26,11 @@ class MemoryTckTest extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(store.clientWithWrongPassword());
+    }
+
+    @Override
     protected FaultInjector faults() {
         return store;
     }

@@ -45,7 +45,7 @@ record Mutant(String id, String defect, String rule, BackendDefect backend, Engi
     }
 
     boolean isOfProcesses() {
-        return disk != DiskDefect.NONE;
+        return rule.startsWith("PRO-");
     }
 
     static Mutant none(String rule) {

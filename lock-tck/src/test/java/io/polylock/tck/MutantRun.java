@@ -2,9 +2,7 @@
 package io.polylock.tck;
 
 import io.polylock.LockException;
-import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -14,37 +12,31 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.discovery.DiscoverySelectors;
-import org.junit.platform.engine.discovery.NestedMethodSelector;
-import org.junit.platform.launcher.LauncherDiscoveryRequest;
-import org.junit.platform.launcher.TestExecutionListener;
-import org.junit.platform.launcher.TestIdentifier;
-import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
-import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
  * The result of running the rule of a mutant.
  *
  * @param mutant the mutant
+ * @param stall the stall that was injected
  * @param verdict whether the rule detected the defect
  * @param failure the failure of the rule; empty if it passed
+ * @param repetitions the reason for each repetition of the rule
  * @param took the duration of the run
  */
-record MutantRun(Mutant mutant, Verdict verdict, String failure, Duration took) {
+record MutantRun(Mutant mutant, Stall stall, Verdict verdict, String failure, List<String> repetitions, Duration took) {
 
     enum Verdict {
         /** An assertion of the rule failed. */
         KILLED,
         SURVIVED,
+        /** All attempts of the rule were too late. */
+        NOT_VERIFIED,
         /** The rule failed by something other than an assertion, or did not run, which proves nothing about the defect. */
         BROKEN
     }
 
-    /** The number of attempts to detect a defect of {@link DiskLockBackend}, because the processes race in real time. */
-    private static final int ROUNDS_OF_PROCESSES = 4;
-
-    private static final ThreadLocal<Seeding> CURRENT = ThreadLocal.withInitial(() -> Seeding.of(Mutant.none("")));
+    private static final ThreadLocal<Seeding> CURRENT =
+            ThreadLocal.withInitial(() -> Seeding.of(Mutant.none(""), Stall.NONE));
 
     /** Returns the mutant of the calling thread. A launcher creates its test instances on the thread that calls it. */
     static Seeding current() {
@@ -55,12 +47,13 @@ record MutantRun(Mutant mutant, Verdict verdict, String failure, Duration took) 
      * The mutant of one run.
      *
      * @param mutant the mutant
+     * @param stall the stall to inject
      * @param failures the failures to add the defect, including those on threads whose failures the rule does not notice
      */
-    record Seeding(Mutant mutant, Queue<Throwable> failures) {
+    record Seeding(Mutant mutant, Stall stall, Queue<Throwable> failures) {
 
-        static Seeding of(Mutant mutant) {
-            return new Seeding(mutant, new ConcurrentLinkedQueue<>());
+        static Seeding of(Mutant mutant, Stall stall) {
+            return new Seeding(mutant, stall, new ConcurrentLinkedQueue<>());
         }
 
         <T> T done(Function<Mutant, T> seed) {
@@ -73,28 +66,35 @@ record MutantRun(Mutant mutant, Verdict verdict, String failure, Duration took) 
         }
     }
 
-    /** Runs the rule of a mutant. Thread-safe. */
-    static MutantRun of(Mutant mutant) {
+    /** Runs the rule of a mutant once. Thread-safe. */
+    static MutantRun of(Mutant mutant, Stall stall) {
         long start = System.nanoTime();
-        int rounds = mutant.isOfProcesses() ? ROUNDS_OF_PROCESSES : 1;
-        TestExecutionResult result = run(mutant);
-        for (int round = 1; round < rounds && isSuccess(result); round++) {
-            result = run(mutant);
+        Seeding seeding = Seeding.of(mutant, stall);
+        CURRENT.set(seeding);
+        try {
+            // processes do not share the memory store
+            RuleRun run = RuleRun.of(mutant.isOfProcesses() ? DiskTck.class : MutantTck.class, mutant.rule());
+            Optional<Throwable> failure = seeding.failures.stream().findFirst().or(run.result()::getThrowable);
+            Verdict verdict = seeding.failures.isEmpty()
+                    ? failure.map(MutantRun::verdict).orElse(Verdict.SURVIVED)
+                    : Verdict.BROKEN;
+            return new MutantRun(
+                    mutant,
+                    stall,
+                    verdict,
+                    failure.map(String::valueOf).orElse(""),
+                    run.repetitions(),
+                    Duration.ofNanos(System.nanoTime() - start));
+        } finally {
+            CURRENT.remove();
         }
-        Optional<Throwable> failure = result.getThrowable();
-        return new MutantRun(
-                mutant,
-                isSuccess(result) ? Verdict.SURVIVED : verdict(failure),
-                failure.map(String::valueOf).orElse(""),
-                Duration.ofNanos(System.nanoTime() - start));
     }
 
-    private static boolean isSuccess(TestExecutionResult result) {
-        return result.getStatus() == TestExecutionResult.Status.SUCCESSFUL;
-    }
-
-    private static Verdict verdict(Optional<Throwable> failure) {
-        return failure.filter(MutantRun::isOfRule).isPresent() ? Verdict.KILLED : Verdict.BROKEN;
+    private static Verdict verdict(Throwable failure) {
+        if (failure instanceof NotVerifiedException && failure.getCause() instanceof TooLateException) {
+            return Verdict.NOT_VERIFIED;
+        }
+        return isOfRule(failure) ? Verdict.KILLED : Verdict.BROKEN;
     }
 
     /**
@@ -109,44 +109,6 @@ record MutantRun(Mutant mutant, Verdict verdict, String failure, Duration took) 
                                 || cause instanceof TimeoutException);
     }
 
-    private static TestExecutionResult run(Mutant mutant) {
-        List<TestExecutionResult> results = new ArrayList<>();
-        Seeding seeding = Seeding.of(mutant);
-        CURRENT.set(seeding);
-        try {
-            LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
-                    .selectors(testOf(mutant.rule()))
-                    .build();
-            LauncherFactory.create().execute(request, new TestExecutionListener() {
-                @Override
-                public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-                    if (test.isTest()) {
-                        results.add(result);
-                    }
-                }
-            });
-        } finally {
-            CURRENT.remove();
-        }
-        if (!seeding.failures.isEmpty()) {
-            return TestExecutionResult.aborted(seeding.failures.element());
-        }
-        return results.size() == 1
-                ? results.get(0)
-                : TestExecutionResult.aborted(new IllegalStateException("the rule did not run"));
-    }
-
-    private static NestedMethodSelector testOf(String rule) {
-        Method test = KitTests.all()
-                .filter(candidate -> KitTests.rule(candidate).equals(rule))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError("there is no rule " + rule));
-        // processes do not share the memory store
-        Class<?> kit = test.getDeclaringClass().equals(ProcessRules.class) ? DiskTck.class : MutantTck.class;
-        return DiscoverySelectors.selectNestedMethod(
-                List.of(kit), KitTests.groupOf(test), test.getName(), test.getParameterTypes());
-    }
-
     @Override
     public String toString() {
         return String.format(
@@ -156,7 +118,9 @@ record MutantRun(Mutant mutant, Verdict verdict, String failure, Duration took) 
                 mutant.rule(),
                 verdict,
                 took.toMillis(),
-                mutant.defect(),
+                mutant.defect()
+                        + (stall.equals(Stall.NONE) ? "" : ", " + stall)
+                        + (repetitions.isEmpty() ? "" : ", repeated because " + repetitions.get(0)),
                 "",
                 Stream.of(failure.split("\n", 2)).findFirst().orElse(""));
     }

@@ -10,6 +10,15 @@ class MutantTck extends MemoryTckTest {
 
     private final MutantRun.Seeding seeding = MutantRun.current();
 
+    MutantTck() {
+        store.inject(seeding.stall());
+    }
+
+    @Override
+    boolean simulatesStalls() {
+        return !seeding.stall().equals(Stall.NONE);
+    }
+
     @Override
     LockBackend defect(LockBackend correct) {
         return seeding.done(mutant -> mutant.backend().seed(correct, store));

@@ -32,10 +32,11 @@ class MutantsTest {
         return Stream.concat(ProcessMutants.all().stream(), inMemory()).toList();
     }
 
-    private static Stream<Mutant> inMemory() {
+    static Stream<Mutant> inMemory() {
         return Stream.of(
                         BackendMutants.all(),
                         RecordMutants.all(),
+                        RowMutants.all(),
                         FeatureMutants.all(),
                         BatchMutants.all(),
                         InspectionMutants.all(),
@@ -60,7 +61,7 @@ class MutantsTest {
     @Test
     void everyMutantIsKilledByItsRuleAndNothingElseIs() throws Exception {
         Stream<Mutant> processes = Stream.concat(ProcessMutants.all().stream(), processesWithoutADefect());
-        List<MutantRun> runs = run(Stream.concat(processes, inMemory()).toList());
+        List<MutantRun> runs = run(Stream.concat(processes, inMemory()).toList(), Stall.NONE);
         runs.forEach(System.out::println);
 
         assertThat(runs)
@@ -82,13 +83,13 @@ class MutantsTest {
         assertThat(mutants()).extracting(Mutant::id).doesNotHaveDuplicates();
     }
 
-    private static List<MutantRun> run(List<Mutant> mutants) throws Exception {
+    static List<MutantRun> run(List<Mutant> mutants, Stall stall) throws Exception {
         List<MutantRun> runs = new ArrayList<>();
         ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME);
         try {
             List<Future<MutantRun>> futures = mutants.stream()
                     .filter(mutant -> !COUNTING_THREADS.contains(mutant.rule()))
-                    .map(mutant -> threads.submit(() -> MutantRun.of(mutant)))
+                    .map(mutant -> threads.submit(() -> MutantRun.of(mutant, stall)))
                     .toList();
             for (Future<MutantRun> run : futures) {
                 runs.add(run.get(5, TimeUnit.MINUTES));
@@ -98,7 +99,7 @@ class MutantsTest {
         }
         mutants.stream()
                 .filter(mutant -> COUNTING_THREADS.contains(mutant.rule()))
-                .map(MutantRun::of)
+                .map(mutant -> MutantRun.of(mutant, stall))
                 .forEach(runs::add);
         return runs;
     }

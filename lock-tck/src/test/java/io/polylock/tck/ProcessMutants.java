@@ -23,6 +23,11 @@ final class ProcessMutants {
                 ofDisk("P07", DiskDefect.OWNER_BY_CONFIGURATION, "PRO-4"),
                 ofDisk("P08", DiskDefect.CHECK_THEN_ACT, "PRO-4"),
                 ofDisk("P10", DiskDefect.FREES_AT_EXIT, "PRO-5"),
-                ofDisk("P11", DiskDefect.SHORT_TTL, "PRO-2"));
+                ofDisk("P11", DiskDefect.SHORT_TTL, "PRO-2"),
+                ofDisk("P12", DiskDefect.CHECK_THEN_TAKE_OVER, "PRO-4"),
+                ofDisk("P13", DiskDefect.LOCAL_TIME, "PRO-6"),
+                ofDisk("P14", DiskDefect.LOCAL_TOKENS, "PRO-6"),
+                ofDisk("P15", DiskDefect.LOCAL_DIGITS, "PRO-6"),
+                ofDisk("P16", DiskDefect.DEFAULT_CHARSET, "PRO-6"));
     }
 }

@@ -52,7 +52,9 @@ final class SimulatedConnection {
         SimulatedRequest<T> request = new SimulatedRequest<>(step);
         inFlight.add(request);
         try {
+            store.step();
             send(request);
+            store.step();
             T answer = request.await(store, end);
             giveBack();
             return answer;

@@ -50,6 +50,8 @@ final class SimulatedStore implements FaultInjector {
     private final Set<LockName> unusable = ConcurrentHashMap.newKeySet();
     private final List<SimulatedRequest<?>> arrived = new ArrayList<>();
     private final List<Runnable> afterRestart = new CopyOnWriteArrayList<>();
+    private final AtomicInteger steps = new AtomicInteger();
+    private volatile Stall stall = Stall.NONE;
     private Duration storeOffset = Duration.ZERO;
     private volatile boolean up = true;
     private volatile boolean paused;
@@ -79,6 +81,12 @@ final class SimulatedStore implements FaultInjector {
         return Optional.of(MemoryLockBackend.of(unreachable));
     }
 
+    LockBackend clientWithWrongPassword() {
+        SimulatedStore rejecting = new SimulatedStore(defect);
+        rejecting.refuse(Outcome.REFUSED, RequestKind.values());
+        return rejecting.client();
+    }
+
     long storeMicros() {
         return clock.nanoTime() / 1_000 + Duration.ofDays(365).toNanos() / 1_000 + storeOffset.toNanos() / 1_000;
     }
@@ -89,6 +97,17 @@ final class SimulatedStore implements FaultInjector {
             clock.pass(duration);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    void inject(Stall planned) {
+        stall = planned;
+    }
+
+    /** Counts a step of a request, and lets time pass if the stall is planned for it. */
+    void step() {
+        if (steps.incrementAndGet() == stall.step()) {
+            pass(stall.length());
         }
     }
 
@@ -224,13 +243,15 @@ final class SimulatedStore implements FaultInjector {
     }
 
     private Intervention refusal(String what, Outcome outcome, RequestKind... kinds) {
-        return new Intervention(what, name -> {
-            synchronized (refused) {
-                for (RequestKind kind : kinds) {
-                    refused.put(kind, outcome);
-                }
+        return new Intervention(what, name -> refuse(outcome, kinds));
+    }
+
+    private void refuse(Outcome outcome, RequestKind... kinds) {
+        synchronized (refused) {
+            for (RequestKind kind : kinds) {
+                refused.put(kind, outcome);
             }
-        });
+        }
     }
 
     @Override

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.tck;
+
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.platform.commons.support.ReflectionSupport;
+import org.opentest4j.TestAbortedException;
+
+/**
+ * Runs a rule, and repeats it if an observation came too late.
+ *
+ * <ol>
+ *   <li>Every failure of the rule is final, however busy the machine was.
+ *   <li>After a {@link TooLateException} the rule runs again, with new clients, a healed store and longer TTLs. Each repetition is
+ *       logged and published as a report entry.
+ *   <li>A rule is not verified if all attempts were too late.
+ * </ol>
+ */
+final class RuleAttempts implements InvocationInterceptor {
+
+    static final int MOST_ATTEMPTS = 8;
+
+    /** The configuration parameter that makes a rule fail if all attempts were too late. */
+    static final String FAIL_IF_LATE = "polylock.tck.failIfLate";
+
+    private static final System.Logger LOG = System.getLogger("io.polylock.tck");
+
+    RuleAttempts() {}
+
+    @Override
+    public void interceptTestMethod(
+            Invocation<Void> once, ReflectiveInvocationContext<Method> rule, ExtensionContext context)
+            throws Throwable {
+
+        RuleGroup group = (RuleGroup) rule.getTarget().orElseThrow();
+        AtomicBoolean proceeded = new AtomicBoolean();
+        Executable test = () -> {
+            if (proceeded.getAndSet(true)) { // JUnit lets an invocation proceed only once
+                ReflectionSupport.invokeMethod(
+                        rule.getExecutable(), group, rule.getArguments().toArray());
+            } else {
+                once.proceed();
+            }
+        };
+        FaultHistory history = FaultHistory.of(context);
+        group.environment().reportFaultsTo(fault -> history.add(fault, id(context)));
+        List<FreeLock> states = rule.getExecutable().isAnnotationPresent(OnEveryFreeLock.class)
+                ? List.of(FreeLock.values())
+                : List.of(FreeLock.NEW);
+
+        List<TooLateException> neverInTime = new ArrayList<>();
+        for (FreeLock state : states) {
+            try {
+                repeatWhileLate(test, group.environment(), state, context);
+            } catch (TooLateException late) {
+                neverInTime.add(late); // the next state may still show a violation
+            } catch (TestAbortedException skipped) {
+                throw skipped;
+            } catch (Throwable failure) {
+                if (states.size() > 1) {
+                    failure.addSuppressed(new RuleContext("the rule ran on " + state));
+                }
+                history.describe().map(RuleContext::new).ifPresent(failure::addSuppressed);
+                throw failure;
+            }
+        }
+        if (!neverInTime.isEmpty()) {
+            endUnverified(neverInTime.get(0), context);
+        }
+    }
+
+    private static void repeatWhileLate(
+            Executable test, TckEnvironment environment, FreeLock state, ExtensionContext context) throws Throwable {
+        for (int attempt = 1; ; attempt++) {
+            environment.beginAttempt(attempt, state);
+            try {
+                test.execute();
+                return;
+            } catch (TooLateException late) {
+                if (attempt == MOST_ATTEMPTS) {
+                    throw late;
+                }
+                String reason = String.valueOf(late.getMessage());
+                context.publishReportEntry(LockBackendTck.REPEATED, reason);
+                LOG.log(System.Logger.Level.WARNING, "repeated: " + id(context) + ", because " + reason);
+            }
+        }
+    }
+
+    private static void endUnverified(TooLateException last, ExtensionContext context) {
+        NotVerifiedException unverified = new NotVerifiedException(last);
+        if (context.getConfigurationParameter(FAIL_IF_LATE, Boolean::parseBoolean)
+                .orElse(false)) {
+            throw new AssertionError(unverified.getMessage(), last);
+        }
+        throw unverified;
+    }
+
+    private static String id(ExtensionContext rule) {
+        return rule.getDisplayName().split(" ", 2)[0];
+    }
+}
