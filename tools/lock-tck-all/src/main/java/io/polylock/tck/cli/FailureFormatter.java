@@ -30,7 +30,8 @@ final class FailureFormatter {
             cause = cause.getCause();
         }
         for (Throwable further : failure.getSuppressed()) {
-            reason.addAll(lines("and " + named(further), secrets));
+            reason.addAll(
+                    lines(isRemark(further) ? String.valueOf(further.getMessage()) : "and " + named(further), secrets));
         }
         List<String> trace = new ArrayList<>(frames(failure));
         if (innermost != failure) {
@@ -44,6 +45,11 @@ final class FailureFormatter {
         return failure instanceof AssertionError && failure.getMessage() != null
                 ? failure.getMessage()
                 : named(failure);
+    }
+
+    /** The test kit adds the circumstances of a failure as exceptions without a stack trace. */
+    private static boolean isRemark(Throwable suppressed) {
+        return suppressed.getStackTrace().length == 0 && suppressed.getMessage() != null;
     }
 
     private static String named(Throwable failure) {

@@ -24,8 +24,8 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
 
     private static final Map<RuleOutcome.Kind, String> MEANINGS = Map.of(
             RuleOutcome.Kind.NOT_VERIFIED,
-            "it is unknown whether the backend follows the rule. The test needs a fault that cannot be caused through a"
-                    + " URL, but by a test class of your own.",
+            "it is unknown whether the backend follows the rule. The line of the rule names what the test needs. A test"
+                    + " class of your own can cause more faults than a URL, and --slow helps if answers came too late.",
             RuleOutcome.Kind.FEATURE_ABSENT,
             "the rule is about a feature that the backend does not declare.");
 
@@ -115,12 +115,21 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
         return summary;
     }
 
-    /** Explanations of the outcomes in this report that need one, by name. */
+    /** Explanations of the outcomes in this report that need one, and the reasons for all repetitions, by name. */
     Map<String, String> notes() {
         Map<String, String> notes = new LinkedHashMap<>();
         for (RuleOutcome.Kind kind : RuleOutcome.Kind.values()) {
             if (MEANINGS.containsKey(kind) && count(kind) > 0) {
                 notes.put(kind.toString(), MEANINGS.get(kind));
+            }
+        }
+        for (RuleResult result : results) {
+            int times = result.repetitions().size();
+            if (times > 0) {
+                notes.put(
+                        "repeated " + result.rule().id(),
+                        (times == 1 ? "once" : times + " times") + ", because "
+                                + result.repetitions().stream().distinct().collect(Collectors.joining("; ")) + ".");
             }
         }
         return notes;

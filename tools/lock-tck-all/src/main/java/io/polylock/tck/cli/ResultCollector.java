@@ -2,14 +2,17 @@
 package io.polylock.tck.cli;
 
 import io.polylock.tck.FeatureAbsentException;
+import io.polylock.tck.LockBackendTck;
 import io.polylock.tck.NotVerifiedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestExecutionResult.Status;
+import org.junit.platform.engine.reporting.ReportEntry;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
@@ -24,6 +27,7 @@ final class ResultCollector implements TestExecutionListener {
     private final SecretFilter secrets;
     private final ProgressListener progress;
     private final Map<String, Long> startedNanos = new ConcurrentHashMap<>();
+    private final Map<String, List<String>> repetitions = new ConcurrentHashMap<>();
     private final Map<String, RuleResult> results = new ConcurrentHashMap<>();
 
     ResultCollector(TestPlan plan, SecretFilter secrets, ProgressListener progress) {
@@ -45,6 +49,16 @@ final class ResultCollector implements TestExecutionListener {
         if (test.isTest()) {
             progress.started(RuleRunner.rule(plan, test));
         }
+    }
+
+    @Override
+    public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
+        Optional.ofNullable(entry.getKeyValuePairs().get(LockBackendTck.REPEATED))
+                .ifPresent(repetitions(test)::add);
+    }
+
+    private List<String> repetitions(TestIdentifier test) {
+        return repetitions.computeIfAbsent(test.getUniqueId(), id -> new CopyOnWriteArrayList<>());
     }
 
     @Override
@@ -96,7 +110,7 @@ final class ResultCollector implements TestExecutionListener {
     private RuleResult result(TestIdentifier test, RuleOutcome outcome) {
         long now = System.nanoTime();
         long started = startedNanos.getOrDefault(test.getUniqueId(), now);
-        return new RuleResult(RuleRunner.rule(plan, test), outcome, Duration.ofNanos(now - started));
+        return new RuleResult(RuleRunner.rule(plan, test), outcome, repetitions(test), Duration.ofNanos(now - started));
     }
 
     private static RuleOutcome.Failed failed(String reason) {

@@ -67,9 +67,9 @@ sealed interface RuleOutcome {
     }
 
     /**
-     * The rule needs a fault that cannot be caused through a URL.
+     * The rule needs a fault that cannot be caused through a URL, or its observations came too late.
      *
-     * @param hook the fault
+     * @param hook what the rule needs
      */
     record NotVerified(String hook) implements RuleOutcome {
         @Override

@@ -93,6 +93,12 @@ public final class TckCommand implements Callable<Integer> {
     @Option(names = "--strict", description = "Exit with 1 also if rules were not verified.")
     private boolean strict;
 
+    @Option(
+            names = "--wrong-password",
+            description =
+                    "Also log in with a wrong password instead of the one in the URL. Failed logins can lock an account.")
+    private boolean wrongPassword;
+
     @Option(names = "--markdown", paramLabel = "FILE", description = "Also write the report as Markdown.")
     private Optional<Path> markdown = Optional.empty();
 
@@ -131,7 +137,9 @@ public final class TckCommand implements Callable<Integer> {
     }
 
     private Report run() throws InterruptedException {
-        TestedStore store = TestedStore.find(url, additional);
+        Optional<String> wrongUrl = wrongPassword ? Optional.of(WrongPassword.in(url)) : Optional.empty();
+        TestedStore found = TestedStore.find(url, additional);
+        TestedStore store = wrongUrl.map(found::allowingFailedLogins).orElse(found);
         String backend = store.probe();
         if (slow > 1) {
             System.setProperty(TIME_FACTOR_PROPERTY, Double.toString(slow));

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.UUID;
@@ -41,12 +42,19 @@ final class TestedStore {
     private final BackendUrl url;
     private final LockBackendFactory factory;
     private final AdditionalClassPath additional;
+    private final Optional<String> wrongPasswordUrl;
 
-    private TestedStore(String text, BackendUrl url, LockBackendFactory factory, AdditionalClassPath additional) {
+    private TestedStore(
+            String text,
+            BackendUrl url,
+            LockBackendFactory factory,
+            AdditionalClassPath additional,
+            Optional<String> wrongPasswordUrl) {
         this.text = text;
         this.url = url;
         this.factory = factory;
         this.additional = additional;
+        this.wrongPasswordUrl = wrongPasswordUrl;
     }
 
     /**
@@ -60,7 +68,7 @@ final class TestedStore {
         BackendUrl url = BackendUrl.parse(text);
         try {
             LockManager.open(text).close(); // reports a wrong URL with the usual message
-            return new TestedStore(text, url, factory(url.scheme()), additional);
+            return new TestedStore(text, url, factory(url.scheme()), additional, Optional.empty());
         } catch (IllegalArgumentException wrong) {
             if (isOtherDatabase(url)) {
                 throw new IllegalArgumentException(OTHER_DATABASE, wrong);
@@ -134,6 +142,16 @@ final class TestedStore {
     /** Opens another URL with the same backend. */
     LockBackend open(String otherUrl) {
         return factory.open(BackendUrl.parse(otherUrl));
+    }
+
+    /** Returns the same store, on which the test kit may also log in by this URL with a wrong password. */
+    TestedStore allowingFailedLogins(String otherUrl) {
+        return new TestedStore(text, url, factory, additional, Optional.of(otherUrl));
+    }
+
+    /** Opens a client with a wrong password; empty unless {@link #allowingFailedLogins} was called. */
+    Optional<LockBackend> openWithWrongPassword() {
+        return wrongPasswordUrl.map(this::open);
     }
 
     SecretFilter secrets() {

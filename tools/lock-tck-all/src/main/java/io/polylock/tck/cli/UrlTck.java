@@ -4,6 +4,7 @@ package io.polylock.tck.cli;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.LockBackendTck;
+import io.polylock.tck.NotVerifiedException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -33,6 +34,12 @@ final class UrlTck extends LockBackendTck {
         return ONE_REDIS.matcher(store.scheme()).matches()
                 ? Optional.of(store.open(store.scheme() + NOBODY_LISTENS))
                 : Optional.empty();
+    }
+
+    @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(store.openWithWrongPassword()
+                .orElseThrow(() -> new NotVerifiedException("the option --wrong-password")));
     }
 
     @Override

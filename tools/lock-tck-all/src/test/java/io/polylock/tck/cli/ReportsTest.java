@@ -98,8 +98,26 @@ class ReportsTest {
         assertThat(new HtmlReport(specification).of(open)).contains(">" + verdict + "<", "<dd>version 1</dd>");
     }
 
+    @Test
+    void everyReportSaysWhichRulesWereRepeatedAndWhy() {
+        RuleResult twice = new RuleResult(
+                new Rule("HON-3", "x", "Validity"),
+                new RuleOutcome.Passed(),
+                List.of("a was late", "b was late"),
+                Duration.ofMillis(1));
+        Report report = new Report(
+                report("x", new RuleOutcome.Passed()).subject(),
+                List.of(result(new RuleOutcome.Passed()), twice),
+                Duration.ofSeconds(1));
+        String why = ": 2 times, because a was late; b was late.";
+
+        assertThat(text(report, 80)).contains("\nrepeated HON-3" + why).doesNotContain("repeated ACQ-1");
+        assertThat(new MarkdownReport(specification).of(report)).contains("**repeated HON-3**" + why);
+        assertThat(new HtmlReport(specification).of(report)).contains("<b>repeated HON-3</b>" + why);
+    }
+
     private static RuleResult result(RuleOutcome outcome) {
-        return new RuleResult(new Rule("ACQ-1", "x", "Acquiring"), outcome, Duration.ofMillis(1));
+        return new RuleResult(new Rule("ACQ-1", "x", "Acquiring"), outcome, List.of(), Duration.ofMillis(1));
     }
 
     private static Report report(String sentence, List<String> reason) {
@@ -115,7 +133,8 @@ class ReportsTest {
                         "1",
                         RuleSelection.ALL,
                         OffsetDateTime.parse("2026-01-02T03:04:05Z")),
-                List.of(new RuleResult(new Rule("ACQ-1", sentence, "Acquiring"), outcome, Duration.ofMillis(1))),
+                List.of(new RuleResult(
+                        new Rule("ACQ-1", sentence, "Acquiring"), outcome, List.of(), Duration.ofMillis(1))),
                 Duration.ofSeconds(1));
     }
 }

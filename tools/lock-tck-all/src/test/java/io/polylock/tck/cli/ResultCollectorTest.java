@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import io.polylock.spi.BackendUrl;
+import io.polylock.tck.LockBackendTck;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
@@ -63,6 +65,20 @@ class ResultCollectorTest {
 
         assertThat(reasons(collector(plan).results()))
                 .containsExactlyInAnyOrder("XXX-1: it did not run", "XXX-2: it did not run");
+    }
+
+    static class Repeated {
+        @Test
+        @DisplayName("XXX-1 MUST be on time")
+        void repeated(TestReporter reporter) {
+            reporter.publishEntry(LockBackendTck.REPEATED, "it was late");
+            reporter.publishEntry("other", "no repetition");
+        }
+    }
+
+    @Test
+    void theResultOfARuleHasItsRepetitions() {
+        assertThat(run(Repeated.class)).flatExtracting(RuleResult::repetitions).containsExactly("it was late");
     }
 
     private static List<RuleResult> run(Class<?> tests) {

@@ -70,6 +70,19 @@ class TckCommandTest {
     }
 
     @Test
+    void aWrongPasswordIsTriedOnlyOnRequest() {
+        assertThat(run("login://joe:hush@host", "--rules", "FLT-14").out())
+                .containsPattern("not verified {4}FLT-14 .* \\[needs the option --wrong-password]");
+        assertThat(run("login://joe:hush@host", "--rules", "FLT-14", "--wrong-password")
+                        .out())
+                .contains("failed: FLT-14", "expected: <REFUSED> but was: <NOT_APPLIED>")
+                .doesNotContain("hush");
+        assertThat(run("careless://joe:hush@host", "--rules", "FLT-14", "--wrong-password")
+                        .out())
+                .contains("[needs a store that checks the password]");
+    }
+
+    @Test
     void nastyTextHasNoEffectAndTellsNoSecretInAnyFormat(@TempDir Path directory) throws IOException {
         Path markdown = directory.resolve("report.md");
         Path html = directory.resolve("report.html");
@@ -99,6 +112,7 @@ class TckCommandTest {
             memory:x --rules ACQ-999               | there is no rule ACQ-999; groups: ACQ, ASY,
             memory:x --rules ACQ,                  | Invalid value for option '--rules': --rules takes groups and rules
             memory:x --slow 0.5                    | --slow must be 1 to 100 but was 0.5
+            memory:x --wrong-password              | --wrong-password needs a URL with a password
             memory:x --slow NaN                    | --slow must be 1 to 100 but was NaN
             memory:x --html /no/such/directory/x   | cannot write a report to '/no/such/directory/x'
             memory:x --markdown /                  | cannot write a report to '/'

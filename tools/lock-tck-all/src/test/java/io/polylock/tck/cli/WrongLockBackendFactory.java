@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.cli;
 
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import io.polylock.spi.LockClock;
+import java.util.Optional;
 import java.util.Set;
 
-/** Opens wrong backends by {@code careless:} and {@code nasty:}. */
+/** Opens wrong backends by {@code careless:} and {@code nasty:}, and by {@code login:} one that misreports a wrong password. */
 public final class WrongLockBackendFactory implements LockBackendFactory {
 
     /** The message of the exceptions of a {@code nasty:} backend. */
@@ -22,7 +25,7 @@ public final class WrongLockBackendFactory implements LockBackendFactory {
 
     @Override
     public Set<String> schemes() {
-        return Set.of("careless", "nasty", "broken");
+        return Set.of("careless", "nasty", "broken", "login");
     }
 
     @Override
@@ -30,10 +33,13 @@ public final class WrongLockBackendFactory implements LockBackendFactory {
         if (url.scheme().equals("broken")) {
             throw new IllegalStateException("no client for " + url.rest());
         }
+        if (url.scheme().equals("login") && !url.password().equals(Optional.of("hush"))) {
+            throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
+        }
         MemoryLockBackend backend = MemoryLockBackend.of(store);
         return new WrongLockBackend(
                 backend,
-                url.scheme().equals("careless")
+                !url.scheme().equals("nasty")
                         ? release -> release
                         : release -> {
                             throw new IllegalStateException(NASTY + "\n" + url.rest() + " " + url.password());
