@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.servers.LockServer;
 import io.polylock.servers.PostgresBackendUnderTest;
 import io.polylock.servers.PostgresFaults;
+import io.polylock.servers.PostgresServer;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
@@ -42,6 +43,14 @@ class JdbcLockBackendTckIT extends LockBackendTck {
     @Override
     protected Optional<LockBackend> createUnreachableBackend() {
         return Optional.of(new Jdbc().open("jdbc:postgresql://127.0.0.1:1/polylock?user=polylock"));
+    }
+
+    /** Only the superuser of the test server has a password. A failed login could lock an account of any other server. */
+    @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return server instanceof PostgresServer
+                ? Optional.of(new Jdbc().open(server.url().replace("user=polylock", "user=postgres&password=wrong")))
+                : Optional.empty();
     }
 
     @Override

@@ -34,6 +34,11 @@ record WrongStatement(String rule, String defect, String right, String wrong) {
                         "CASE WHEN owner <> ? THEN owner END",
                         "CASE WHEN owner = concat('not ', ?) THEN owner END"),
                 new WrongStatement(
+                        "REL-10",
+                        "ignores the owner of a release in the last 100 ms",
+                        "CASE WHEN owner <> ? THEN owner END",
+                        "CASE WHEN owner <> ? AND expires_at > clock_timestamp() + interval '100 ms' THEN owner END"),
+                new WrongStatement(
                         "REL-3",
                         "releases what has expired",
                         "THEN pg_catalog.clock_timestamp()" + HELD_ROW,

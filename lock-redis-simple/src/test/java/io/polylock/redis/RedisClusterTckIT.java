@@ -38,6 +38,11 @@ class RedisClusterTckIT extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(open(cluster.url().replaceFirst("//(.*@)?", "//unknown:wrong@")));
+    }
+
+    @Override
     protected Optional<String> url() {
         return Optional.of(cluster.url());
     }

@@ -43,6 +43,11 @@ class RedisLockBackendTckIT extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(new Simple().open(server.url().replaceFirst("//(.*@)?", "//unknown:wrong@")));
+    }
+
+    @Override
     protected FaultInjector faults() {
         return faults;
     }

@@ -38,6 +38,11 @@ class RedisSentinelTckIT extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(open(sentinels.url().replaceFirst("//(.*@)?", "//unknown:wrong@")));
+    }
+
+    @Override
     protected Optional<String> url() {
         return Optional.of(sentinels.url());
     }

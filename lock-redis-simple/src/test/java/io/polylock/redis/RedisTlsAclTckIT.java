@@ -63,6 +63,11 @@ class RedisTlsAclTckIT extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(open(server.url().replaceFirst("//(.*@)?", "//locks:wrong@")));
+    }
+
+    @Override
     protected FaultInjector faults() {
         return faults;
     }

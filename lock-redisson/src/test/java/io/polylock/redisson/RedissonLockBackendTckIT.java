@@ -38,6 +38,11 @@ class RedissonLockBackendTckIT extends LockBackendTck {
     }
 
     @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(new RedissonFixture().open(server.url().replaceFirst("//(.*@)?", "//unknown:wrong@")));
+    }
+
+    @Override
     protected FaultInjector faults() {
         return faults;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
+import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.LockBackendTck;
@@ -31,6 +32,11 @@ class RedlockBackendTckIT extends LockBackendTck {
     @Override
     protected Optional<LockBackend> createUnreachableBackend() {
         return Optional.of(QuorumFixture.unreachable());
+    }
+
+    @Override
+    protected Optional<LockBackend> createBackendWithWrongPassword() {
+        return Optional.of(LockBackend.open(BackendUrl.parse(quorum.url().replace("//", "//unknown:wrong@"))));
     }
 
     @Override
