@@ -57,9 +57,9 @@ class RedissonRestrictedIT {
                     Redisson.create(Config.fromYAML(
                             """
                             slavesSyncTimeout: 1500
-                            username: locks
-                            password: pw
                             masterSlaveServersConfig:
+                              username: locks
+                              password: pw
                               masterAddress: "MASTER"
                               slaveAddresses: ["REPLICA"]
                               masterConnectionMinimumIdleSize: 1
