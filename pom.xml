@@ -85,12 +85,14 @@
     <test.seconds>1200</test.seconds>
     <!-- how many tests run at a time in one JVM, of those that say so: the rules of the test kit mostly wait -->
     <test.threads>8</test.threads>
-    <test.parallel>
+    <!-- a rule of the test kit that never gets a timely observation fails this build -->
+    <test.junit>
       junit.jupiter.execution.parallel.enabled=true
       junit.jupiter.execution.parallel.config.executor-service=WORKER_THREAD_POOL
       junit.jupiter.execution.parallel.config.strategy=fixed
       junit.jupiter.execution.parallel.config.fixed.parallelism=${test.threads}
-    </test.parallel>
+      polylock.tck.failIfLate=true
+    </test.junit>
     <!-- the runnable jar of the test kit; the polylock script runs the kit from the class path -->
     <skipTckJar>false</skipTckJar>
     <!-- the same for the installed command -->
@@ -298,7 +300,7 @@
               <polylock.root>${polylock.root}</polylock.root>
             </systemPropertyVariables>
             <properties>
-              <configurationParameters>${test.parallel}</configurationParameters>
+              <configurationParameters>${test.junit}</configurationParameters>
             </properties>
           </configuration>
         </plugin>
@@ -316,7 +318,7 @@
               <polylock.root>${polylock.root}</polylock.root>
             </systemPropertyVariables>
             <properties>
-              <configurationParameters>${test.parallel}</configurationParameters>
+              <configurationParameters>${test.junit}</configurationParameters>
             </properties>
           </configuration>
           <executions>
