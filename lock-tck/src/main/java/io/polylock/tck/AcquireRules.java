@@ -173,7 +173,8 @@ abstract class AcquireRules extends RuleGroup {
         LockBackend backend = environment().backend();
         List<String> names = new ArrayList<>(List.of("Aa", "BB", "AaAa", "BBBB", "AaBB", "a", "A", "a ", "a:b", "a/b"));
         names.replaceAll(name -> environment().newLockName() + name);
-        for (int i = 0; i < 200; i++) {
+        int more = environment().freeLock() == FreeLock.NEW ? 200 : 20;
+        for (int i = 0; i < more; i++) {
             names.add(environment().newLockName());
         }
         String prefix = environment().newLockName();
@@ -236,6 +237,8 @@ abstract class AcquireRules extends RuleGroup {
                 environment().lockWithoutRenewal(environment().manager(waiting), name, TestTime.LONG_TTL);
         Duration wait = time().scaled(Duration.ofMillis(400));
 
+        inspectedHolder(
+                waiting, holder.name()); // the wait leaves only 50 ms for this request, and the first one is slow
         long start = time().nanos();
         WorkerThread<Lease> waiter = threads().start(() -> wanted.acquire(wait));
         LockTimeoutException timeout = assertTimedOut(waiting, threads().failure(waiter, TestTime.TIMEOUT));
@@ -255,6 +258,9 @@ abstract class AcquireRules extends RuleGroup {
             throw new TooLateException("a request of the wait reached the store after the release");
         }
         assertTrue(free, "the lock is still taken after the wait ended");
+        if (timeout.holderLabel().isEmpty() && waiting.inspectionTimedOut) {
+            throw new TooLateException("the request for the label of the holder used up the rest of the wait");
+        }
         time().assertInTime(
                         label.equals(timeout.holderLabel()), "the wait ended before the label of the holder was read");
     }

@@ -7,6 +7,8 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
+import io.polylock.spi.Holder;
+import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -77,6 +79,9 @@ final class FaultyBackend implements LockBackend {
     final AtomicInteger releases = new AtomicInteger();
     final AtomicInteger answeredReleases = new AtomicInteger();
     final AtomicInteger handovers = new AtomicInteger();
+
+    /** Whether an inspection has used up its time limit. */
+    volatile boolean inspectionTimedOut;
 
     // the fault of each kind of request; a rule may change it at any time
     volatile Fault onAcquire = Fault.NONE;
@@ -184,6 +189,9 @@ final class FaultyBackend implements LockBackend {
         if (type == Handover.class) {
             return withFaults((Handover) feature);
         }
+        if (type == Inspection.class) {
+            return recordingTimeouts((Inspection) feature);
+        }
         if (type == BatchRenewal.class) {
             return withFaults((BatchRenewal) feature);
         }
@@ -196,6 +204,31 @@ final class FaultyBackend implements LockBackend {
             public Acquisition handOver(OwnerToken giver, LockRequest heir) {
                 handovers.incrementAndGet();
                 return onHandOver.around(() -> feature.handOver(giver, heir));
+            }
+        };
+    }
+
+    private Inspection recordingTimeouts(Inspection feature) {
+        return new Inspection() {
+            @Override
+            public Optional<Holder> inspect(LockName name, Duration answerWithin) {
+                long sent = time.nanos();
+                try {
+                    return feature.inspect(name, answerWithin);
+                } catch (LockBackendException failure) {
+                    inspectionTimedOut = time.isTimeout(failure, sent, answerWithin);
+                    throw failure;
+                }
+            }
+
+            @Override
+            public Inspection.Page list(Optional<String> after, int limit, Duration answerWithin) {
+                return feature.list(after, limit, answerWithin);
+            }
+
+            @Override
+            public Optional<Holder> revoke(LockName name, Duration answerWithin) {
+                return feature.revoke(name, answerWithin);
             }
         };
     }

@@ -10,8 +10,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestClassOrder;
 
 /**
  * The tests of a lock backend: one test for each rule of {@code docs/spec.md}, named by the id and the sentence of the rule.
@@ -45,6 +48,7 @@ import org.junit.jupiter.api.Nested;
  * the tests wait that many times longer for expected events. The rules run in parallel, except those that break the store, if the
  * configuration parameter {@code junit.jupiter.execution.parallel.enabled} of JUnit is {@code true}.
  */
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
 public abstract class LockBackendTck {
 
     /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */
@@ -159,6 +163,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(2) // these rules take longest, and run one at a time
     @DisplayName("Processes")
     class Processes extends ProcessRules {
         Processes() {
@@ -255,6 +260,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(1) // listing all locks takes long after the other rules have filled the store
     @DisplayName("Hand-over and inspection")
     class HandoverAndInspection extends FeatureRules {
         HandoverAndInspection() {

@@ -3,6 +3,8 @@ package io.polylock.tck;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -28,6 +30,10 @@ abstract class RenewRules extends RuleGroup {
 
     /** The largest number of leases that a manager renews by one request. */
     private static final int LARGEST_BATCH = 256;
+
+    private static final RenewResult HELD = new RenewResult.Answered(Ownership.HELD);
+    private static final RenewResult ABSENT = new RenewResult.Answered(Ownership.ABSENT);
+    private static final RenewResult OTHER_OWNER = new RenewResult.Answered(Ownership.OTHER_OWNER);
 
     RenewRules(Supplier<TckEnvironment> environment) {
         super(environment);
@@ -153,69 +159,79 @@ abstract class RenewRules extends RuleGroup {
     void ren6_renewsEachLeaseOfABatchIndependently() throws Exception {
         LockBackend backend = environment().backend();
         BatchRenewal batch = environment().feature(backend, BatchRenewal.class);
-        Map<LockRequest, Ownership> expected = new LinkedHashMap<>();
-        while (expected.size() < LARGEST_BATCH - 9) {
-            expected.put(acquire(backend, environment().newLockName(), TestTime.LONG_TTL), Ownership.HELD);
+
+        assertEachGetsItsTtl(backend, batch);
+        assertEachGetsItsAnswer(backend, batch);
+    }
+
+    private void assertEachGetsItsTtl(LockBackend backend, BatchRenewal batch) {
+        Duration ttl = time().ttl();
+        long start = time().nanos();
+        LockRequest held = acquire(backend, environment().newLockName(), ttl);
+        LockRequest extended =
+                acquire(backend, environment().newLockName(), ttl).withTtl(TestTime.LONG_TTL);
+        String others =
+                acquire(backend, environment().newLockName(), ttl).name().value();
+        LockRequest stranger = environment().request(others, TestTime.LONG_TTL);
+        time().elapse(ttl.dividedBy(2));
+
+        long renewed = time().nanos();
+        List<RenewResult> results = renewAll(batch, List.of(held, extended, stranger));
+        assertFalse(
+                results.subList(0, 2).contains(OTHER_OWNER) || results.get(2).equals(HELD),
+                "the answers to two owners and a stranger: " + results);
+        time().requireWithin(start, ttl);
+        assertEquals(List.of(HELD, HELD, OTHER_OWNER), results);
+
+        time().elapse(ttl.multipliedBy(3).dividedBy(4));
+        assertContended(time().observe(
+                        renewed,
+                        ttl,
+                        () -> backend.tryAcquire(
+                                environment().request(held.name().value(), ttl))));
+        time().elapse(ttl);
+        assertHeld(backend.release(extended));
+        assertTrue(environment().isFree(backend, others), "a batch extended a lock that another owner held");
+    }
+
+    private void assertEachGetsItsAnswer(LockBackend backend, BatchRenewal batch) {
+        Map<LockRequest, RenewResult> expected = new LinkedHashMap<>();
+        while (expected.size() < LARGEST_BATCH - 7) {
+            expected.put(acquire(backend, environment().newLockName(), TestTime.LONG_TTL), HELD);
         }
         LockRequest late = acquire(backend, environment().newLockName(), SHORT);
         LockRequest expired = acquire(backend, environment().newLockName(), SHORT);
         time().elapse(SHORT.multipliedBy(2));
         LockRequest successor = acquire(backend, late.name().value(), TestTime.LONG_TTL);
         LockRequest notShortened = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
-        expected.put(late, Ownership.OTHER_OWNER); // the same lock as the next entry
-        expected.put(successor, Ownership.HELD);
-        expected.put(notShortened.withTtl(SHORT), Ownership.HELD);
-        expected.put(expired, Ownership.ABSENT);
-        expected.put(environment().request(environment().newLockName(), time().ttl()), Ownership.ABSENT);
-        expected.put(environment().request(successor.name().value(), time().ttl()), Ownership.OTHER_OWNER);
+        LockRequest last =
+                acquire(backend, environment().newLockName(), TestTime.LONG_TTL).withTtl(TestTime.LONGER_TTL);
+        expected.put(late, OTHER_OWNER); // the same lock as the next entry
+        expected.put(successor, HELD);
+        expected.put(notShortened.withTtl(SHORT), HELD);
+        expected.put(expired.withTtl(TestTime.LONG_TTL), ABSENT);
+        expected.put(environment().request(environment().newLockName(), SHORT), ABSENT);
+        expected.put(environment().request(successor.name().value(), SHORT), OTHER_OWNER);
+        expected.put(last, HELD);
 
-        long start = time().nanos();
-        LockRequest held = acquire(backend, environment().newLockName(), time().ttl());
-        LockRequest extended = acquire(backend, environment().newLockName(), time().ttl());
-        LockRequest others = acquire(backend, environment().newLockName(), time().ttl());
-        Map<LockRequest, Ownership> all = new LinkedHashMap<>(Map.of(held, Ownership.HELD));
-        all.putAll(expected);
-        all.put(extended.withTtl(TestTime.LONG_TTL), Ownership.HELD);
-        all.put(environment().request(others.name().value(), TestTime.LONG_TTL), Ownership.OTHER_OWNER);
-        time().elapse(time().ttl().dividedBy(2));
-        long renewed = time().nanos();
-        List<RenewResult> results = assertDoesNotThrow(
-                () -> batch.renewAll(List.copyOf(all.keySet())), "a batch of " + all.size() + " renewals");
-        // only the first result and the last two are about locks that may have expired
-        assertEquals(all.size(), results.size(), "results of a batch");
-        assertResults(expected, results.subList(1, results.size() - 2));
-        assertNotEquals(
-                new RenewResult.Answered(Ownership.HELD),
-                results.get(results.size() - 1),
-                "the renewal by another owner in a batch");
-        for (int own : new int[] {0, results.size() - 2}) {
-            assertNotEquals(
-                    new RenewResult.Answered(Ownership.OTHER_OWNER), results.get(own), "the answer to the last owner");
-        }
-        time().requireWithin(start, time().ttl());
-        assertResults(all, results);
+        assertIterableEquals(
+                expected.values(), renewAll(batch, List.copyOf(expected.keySet())), "the results of a batch");
 
-        time().elapse(time().ttl().multipliedBy(3).dividedBy(4));
-        LockRequest other = environment().request(held.name().value(), time().ttl());
-        assertContended(time().observe(renewed, time().ttl(), () -> backend.tryAcquire(other)));
-        time().elapse(time().ttl());
-        assertHeld(backend.release(extended));
-        assertTrue(
-                environment().isFree(backend, others.name().value()),
-                "a batch extended a lock that another owner held");
-        assertHeld(backend.release(notShortened));
         assertTrue(environment().isFree(backend, expired.name().value()), "a batch restored a lock that had expired");
+        time().elapse(SHORT.multipliedBy(2));
+        assertHeld(backend.release(notShortened));
+        assertContended(backend.tryAcquire(environment().request(last.name().value(), SHORT)))
+                .freeIn()
+                .ifPresent(left ->
+                        assertTrue(left.compareTo(TestTime.LONG_TTL) > 0, "a batch did not extend its last lease"));
+        assertHeld(backend.release(last));
     }
 
-    private static void assertResults(Map<LockRequest, Ownership> expected, List<RenewResult> results) {
-        int index = 0;
-        for (Ownership ownership : expected.values()) {
-            assertEquals(
-                    new RenewResult.Answered(ownership),
-                    results.get(index),
-                    "result " + index + " of a batch, from 0 to " + (results.size() - 1));
-            index++;
-        }
+    private static List<RenewResult> renewAll(BatchRenewal batch, List<LockRequest> requests) {
+        List<RenewResult> results =
+                assertDoesNotThrow(() -> batch.renewAll(requests), "a batch of " + requests.size() + " renewals");
+        assertEquals(requests.size(), results.size(), "results of a batch");
+        return results;
     }
 
     @Test

@@ -143,10 +143,8 @@ class RuleAttemptsTest {
 
     @Test
     void aFailureNamesTheFaultsBeforeIt() {
-        Map<String, String> byName =
-                Map.of("junit.jupiter.testclass.order.default", "org.junit.jupiter.api.ClassOrderer$ClassName");
 
-        List<RuleRun> runs = RuleRun.all(IgnoresRefusals.class, byName, "FEN-6", "STO-10");
+        List<RuleRun> runs = RuleRun.all(IgnoresRefusals.class, Map.of(), "FEN-6", "STO-10");
 
         assertThat(runs.get(1).failure().getSuppressed())
                 .extracting(Throwable::getMessage)
