@@ -102,8 +102,8 @@
     <skipITs>${skipTests}</skipITs>
     <!-- the tests of the tools run with -Pwide and -Pfull, or if they are selected by name -->
     <skipToolTests>true</skipToolTests>
-    <!-- what -Pwide runs: clusters and sentinels, searches through many schedules, the kit on wrong backends, and applications in several processes -->
-    <test.wide>topology | search | mutants | applications</test.wide>
+    <!-- what -Pwide runs: clusters and sentinels, TLS, rights and misconfigured servers, searches through many schedules, the kit on wrong backends, and applications in several processes -->
+    <test.wide>topology | setup | search | mutants | applications</test.wide>
     <!-- what takes minutes runs with -Pfull, what needs root with -Proot -->
     <excludedGroups>full | root | ${test.wide}</excludedGroups>
   </properties>

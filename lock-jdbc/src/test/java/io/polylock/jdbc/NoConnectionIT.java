@@ -33,11 +33,13 @@ import org.assertj.core.util.Throwables;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The error of a request that got no connection says why. */
+@Tag("setup")
 class NoConnectionIT {
 
     private static final String UNREACHABLE = "jdbc:postgresql://127.0.0.1:1/shop?user=me";

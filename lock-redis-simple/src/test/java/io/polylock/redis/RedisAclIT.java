@@ -28,12 +28,14 @@ import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The ACL rules that docs/backends/redis.md lists are sufficient, and each of them is necessary. */
+@Tag("setup")
 class RedisAclIT {
 
     private static final String NAME = "orders/42";

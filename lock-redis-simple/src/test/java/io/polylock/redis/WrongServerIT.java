@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** URLs that do not fit the server. The message of the first request names the URL to use. */
+@Tag("setup")
 class WrongServerIT {
 
     private static final String NAME = "orders/42";

@@ -17,6 +17,7 @@ import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.redisson.config.Config;
 
 /** Messages for servers that do not match the URL, or do not permit the commands of a lock. */
 @Timeout(120)
+@Tag("setup")
 class RedissonMisconfigurationIT {
 
     /** Longer than a connection attempt, so that the attempt fails before the request. */

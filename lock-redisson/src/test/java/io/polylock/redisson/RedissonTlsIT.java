@@ -25,11 +25,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A URL with TLS, and the messages if a TLS connection fails. */
 @Timeout(60)
+@Tag("setup")
 class RedissonTlsIT {
 
     private static final String NAME = "orders/42";
