@@ -99,7 +99,7 @@ final class BatchMutants {
 
                             private Ownership revive(LockRequest request) {
                                 boolean owned = expiredOwner(request.name())
-                                        .filter(request::equals)
+                                        .filter(last -> last.owner().equals(request.owner()))
                                         .isPresent();
                                 return owned && tryAcquire(request) instanceof Acquisition.Granted
                                         ? Ownership.HELD
