@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.redis;
+package io.polylock.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The jar of this build with the Jedis that each Spring Boot version selects. Needs Maven, and network access the first time. */
-@Tag("topology")
+@Tag("applications")
 class SpringBootVersionsIT {
 
     private static final Path SCRIPT =
