@@ -55,11 +55,12 @@ while read -r word pids; do
 done
 
 # The input has ended without "end": polylock was killed.
-if [ -z "$command" ] && [ $# = 4 ]; then
-    # polylock may have started the command without sending its process id. The command gets its environment a moment later.
-    sleep "$pause"
+# It may have started the command without sending its process id. The command gets its environment a moment after its start.
+while [ -z "$command" ] && [ $# = 4 ] && [ "$steps" -gt 0 ]; do
+    sleep "$pause" || break
+    steps=$((steps - 1))
     command=$(with_variables "$3" "$4")
-fi
+done
 [ -n "$command" ] || exit 0
 left=$(tree $command)
 kill -s TERM $left
