@@ -84,6 +84,7 @@ public final class Discovery {
                 Optional.ofNullable(ARTIFACTS.get(backend)).filter(missing -> !schemes.contains(backend));
         return new IllegalArgumentException("no backend on the class path opens " + url.scheme() + " URLs"
                 + ForeignUrlHints.ofScheme(url.scheme())
+                        .or(() -> ForeignUrlHints.ofRest(url.rest()))
                         .map(hint -> ": " + hint)
                         .orElse("")
                 + "; found: "

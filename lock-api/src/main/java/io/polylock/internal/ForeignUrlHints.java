@@ -39,6 +39,13 @@ public final class ForeignUrlHints {
                 : Optional.empty();
     }
 
+    /** Suggests a scheme if only a port follows the first colon, so that the supposed scheme is a host. */
+    public static Optional<String> ofRest(String rest) {
+        return rest.matches("[0-9]{1,5}([,/].*)?")
+                ? Optional.of("a host and port need a scheme, as in redis://host:port")
+                : Optional.empty();
+    }
+
     /** Suggests the replacement of an option that the Redis backends do not have. */
     public static Optional<String> ofOption(String scheme, String option) {
         Matcher redis = REDIS.matcher(scheme);

@@ -37,7 +37,14 @@ public final class BackendUrl {
             Pattern.compile("(\\[[0-9a-fA-F:.]+(?:%25[0-9a-zA-Z._-]+)?]|[^:\\[\\]\\s@]+)(?::([0-9]{1,5}))?");
     private static final Pattern AFTER_HOSTS = Pattern.compile("//[^/?]*[/?].*@.*", Pattern.DOTALL);
     private static final Pattern OPTION_NAME = Pattern.compile("[a-zA-Z][a-zA-Z0-9_.-]{0,39}");
-    private static final Pattern HARMLESS = Pattern.compile("[^:/@;]*");
+    private static final Pattern HARMLESS = Pattern.compile("[^:/@;,=&]*");
+
+    /** The rest of a host or path from a character that may begin a setting, such as a password. */
+    private static final Pattern SETTINGS = Pattern.compile("[;,=&].*", Pattern.DOTALL);
+
+    private static final Pattern CONNECTION_STRING =
+            Pattern.compile("//[^?@]*,\\s*password=.*", Pattern.DOTALL | Pattern.CASE_INSENSITIVE);
+
     private static final int LARGEST_PORT = 65_535;
 
     /**
@@ -50,7 +57,7 @@ public final class BackendUrl {
 
         @Override
         public String toString() {
-            String shown = name.indexOf(':') < 0 ? name : "[" + name + "]";
+            String shown = name.indexOf(':') < 0 ? withoutSettings(name) : "[" + withoutSettings(name) + "]";
             return port.isPresent() ? shown + ":" + port.getAsInt() : shown;
         }
     }
@@ -64,6 +71,7 @@ public final class BackendUrl {
     private final Map<String, String> options;
 
     private BackendUrl(String scheme, String rest) {
+        requireUrl(scheme, rest);
         requireEncodedAfterHosts(scheme, rest);
         this.scheme = scheme;
         this.rest = rest;
@@ -192,9 +200,29 @@ public final class BackendUrl {
         if (HARMLESS.matcher(path).matches()) {
             return path;
         }
-        String first = path.split("[:/@;]", 2)[0];
+        String first = path.split("[:/@;,=&]", 2)[0];
         boolean mayBePassword = path.indexOf('@') >= 0 && !path.startsWith(first + ":");
         return (mayBePassword ? "" : first) + "…";
+    }
+
+    private static String withoutSettings(String text) {
+        return SETTINGS.matcher(text).replaceFirst("…");
+    }
+
+    /** Refuses text that was copied from another place together with its syntax. */
+    private static void requireUrl(String scheme, String rest) {
+        if (CONNECTION_STRING.matcher(rest).matches()) {
+            throw new IllegalArgumentException(
+                    "a " + scheme + " URL must not be a connection string with commas; write the password"
+                            + " before the host, as in :password@host:port");
+        }
+        if (rest.contains("\n") || rest.contains("\r")) {
+            throw new IllegalArgumentException(
+                    "a " + scheme + " URL must not contain a line break; check whether the password ends with one");
+        }
+        if (rest.indexOf('?') >= 0 && rest.indexOf("&amp;", rest.indexOf('?')) >= 0) {
+            throw new IllegalArgumentException("a " + scheme + " URL must separate its options by '&', not by '&amp;'");
+        }
     }
 
     private static List<Host> hosts(String scheme, String text) {
@@ -261,7 +289,7 @@ public final class BackendUrl {
                     name -> shown.append(password.isPresent() ? name : "…").append('@'));
             shown.append(String.join(",", hosts.stream().map(Host::toString).toList()));
             if (!path.isEmpty()) {
-                shown.append('/').append(path);
+                shown.append('/').append(withoutSettings(path));
             }
         }
         return options.isEmpty() ? shown.toString() : shown.append("?…").toString();

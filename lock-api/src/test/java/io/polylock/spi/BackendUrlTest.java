@@ -228,4 +228,29 @@ class BackendUrlTest {
                     .hasMessageStartingWith("unknown option '…' in a redis URL");
         }
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "redis://h:6380,password=hush=,ssl=True | connection string",
+                "redis://h:6380/0,ssl=True, Password=hush@x | connection string",
+                "'redis://:hush\n@h' | line break",
+                "jdbc:postgresql://h/db?password=hush&amp;user=a | &amp;",
+                "localhost:6379,password=hush | redis://host:port"
+            })
+    void refusesTheSyntaxOfOtherToolsWithAHint(String text, String hint) {
+        assertThatThrownBy(() -> LockBackend.open(BackendUrl.parse(text)))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(hint)
+                .hasMessageNotContaining("hush");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"x://h;pwd=hush", "x://h,key=hush", "x://h/0&auth=hush", "x://h/0;password=hush", "x:h,pwd=hush"
+            })
+    void showsNoSettingInAHostOrPath(String text) {
+        assertThat(BackendUrl.parse(text).toString()).doesNotContain("hush");
+    }
 }
