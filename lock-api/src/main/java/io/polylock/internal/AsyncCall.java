@@ -15,8 +15,8 @@ import java.util.function.Function;
 
 /**
  * Runs a body that returns a stage when a lock is acquired, and releases the lock when the stage has completed. The
- * result completes after the release. If the application completes the result itself, for example by {@code cancel},
- * the wait ends or the stage is cancelled. Thread-safe.
+ * result completes after the release. If the application completes the result itself, the wait ends. Only
+ * {@code cancel} also cancels the stage, because a cancelled stage frees the lock although its work may run on. Thread-safe.
  */
 final class AsyncCall<T> {
 
@@ -33,7 +33,7 @@ final class AsyncCall<T> {
 
     /** @param acquisition starts after this method, so that the body runs on the thread that completes it */
     CompletableFuture<T> startAfter(CompletableFuture<Lease> acquisition) {
-        cancelWithResult(acquisition);
+        CompletableFuture<T> unusedResult = result.whenComplete((value, failure) -> acquisition.cancel(true));
         CompletableFuture<Lease> unused = acquisition.whenComplete((lease, failure) -> {
             if (failure == null) {
                 run((LeaseHandle) lease);
@@ -74,7 +74,9 @@ final class AsyncCall<T> {
     private void cancelWithResult(CompletionStage<?> stage) {
         CompletableFuture<T> unused = result.whenComplete((value, failure) -> {
             try {
-                stage.toCompletableFuture().cancel(true);
+                if (result.isCancelled()) {
+                    stage.toCompletableFuture().cancel(true);
+                }
             } catch (UnsupportedOperationException notCancellable) {
                 // The lock is released when the stage completes by itself.
             }

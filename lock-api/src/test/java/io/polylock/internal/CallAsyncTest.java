@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -286,5 +287,19 @@ class CallAsyncTest {
         while (System.nanoTime() - start < nanos) {
             Thread.onSpinWait();
         }
+    }
+
+    @Test
+    void aTimeoutOfTheResultKeepsTheLockUntilTheWorkHasEnded() {
+        CompletableFuture<String> result = call(lease -> work);
+
+        assertThat(failureOf(result.orTimeout(1, TimeUnit.MILLISECONDS))).isInstanceOf(TimeoutException.class);
+        engineFixture.clock.advance(HOUR);
+
+        assertThat(work).isNotDone();
+        assertThat(engineFixture.holder()).isPresent();
+        work.complete("done");
+        settle();
+        assertThat(engineFixture.holder()).isEmpty();
     }
 }
