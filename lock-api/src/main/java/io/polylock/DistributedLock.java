@@ -237,6 +237,9 @@ public final class DistributedLock {
      * as {@link CompletableFuture#minimalCompletionStage()}. The release runs on a thread of the manager, so it does not
      * block the thread that completes the stage.
      *
+     * <p>Completing the future in another way, for example by {@code orTimeout}, also ends the wait. Work that is running
+     * already continues, and keeps the lock until its stage has completed; {@link #withMaxHold} limits that.
+     *
      * @param wait the longest time to wait: not negative; zero means one attempt
      * @param body starts the work; it runs on a thread of the manager and should not block
      * @param <T> the type of the value
@@ -247,6 +250,11 @@ public final class DistributedLock {
     public <T extends @Nullable Object> CompletableFuture<T> callAsync(
             Duration wait, Function<? super Lease, ? extends CompletionStage<T>> body) {
         return engine.callAsync(name, options, wait, body);
+    }
+
+    /** Like {@link #acquire}, but a short wait does not shorten the time limit of the first request. */
+    Lease acquireWithFullFirstAttempt(Duration wait) throws InterruptedException {
+        return engine.acquireWithFullFirstAttempt(name, options, wait);
     }
 
     LockOptions options() {

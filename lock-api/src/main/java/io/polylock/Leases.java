@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
+import io.polylock.internal.Engine;
+import io.polylock.internal.lease.LeaseHandle;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The leases on several locks that were acquired together by {@link LockManager#acquireAll}. Thread-safe.
@@ -16,15 +21,19 @@ import java.util.List;
  */
 public final class Leases implements AutoCloseable {
 
-    private final List<Lease> leases;
+    private final Engine engine;
+    private final List<LeaseHandle> leases;
+    private final Map<String, Lease> byName;
 
-    Leases(List<? extends Lease> leases) {
+    Leases(Engine engine, List<LeaseHandle> leases) {
+        this.engine = engine;
         this.leases = List.copyOf(leases);
+        this.byName = leases.stream().collect(Collectors.toMap(Lease::lockName, lease -> lease));
     }
 
     /** Returns the leases, sorted by the names of their locks. */
     public List<Lease> all() {
-        return leases;
+        return Collections.unmodifiableList(leases);
     }
 
     /**
@@ -34,27 +43,27 @@ public final class Leases implements AutoCloseable {
      * @throws IllegalArgumentException if the lock is not one of them
      */
     public Lease lease(String lockName) {
-        return leases.stream()
-                .filter(lease -> lease.lockName().equals(lockName))
-                .findFirst()
+        return Optional.ofNullable(byName.get(lockName))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "lock '" + lockName + "' is not one of the locks that were acquired together: " + this));
     }
 
     /**
      * Releases all locks, the last one first. Like {@link Lease#close}, it throws if a lease was lost before, but only
-     * after all locks were released.
+     * after the releases. When missing answers have cost two time limits of a request, the remaining locks are released in
+     * the background, and a loss that only their release would find is not thrown.
      *
      * @throws LeaseLostException if a lease was lost; the losses of other leases are suppressed exceptions
      */
     @Override
     public void close() {
-        List<Lease> reversed = new ArrayList<>(leases);
+        List<LeaseHandle> reversed = new ArrayList<>(leases);
         Collections.reverse(reversed);
+        engine.releaseAll(reversed);
         List<LeaseLostException> losses = new ArrayList<>();
-        for (Lease lease : reversed) {
+        for (LeaseHandle lease : reversed) {
             try {
-                lease.close();
+                lease.throwIfLost();
             } catch (LeaseLostException e) {
                 losses.add(e);
             }

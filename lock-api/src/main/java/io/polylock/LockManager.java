@@ -10,6 +10,8 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -30,8 +32,16 @@ public final class LockManager implements AutoCloseable {
 
     private final Engine engine;
 
+    /** The locks that each thread holds through any {@link ThreadLocks} of this manager. */
+    @SuppressWarnings("ThreadLocalUsage") // the holds of different managers are separate
+    private final ThreadLocal<Map<String, ThreadLocks.Hold>> threadHolds = ThreadLocal.withInitial(HashMap::new);
+
     LockManager(Engine engine) {
         this.engine = engine;
+    }
+
+    ThreadLocal<Map<String, ThreadLocks.Hold>> threadHolds() {
+        return threadHolds;
     }
 
     /**
@@ -124,7 +134,7 @@ public final class LockManager implements AutoCloseable {
         }
         SortedMap<String, LockOptions> locks = new TreeMap<>();
         names.forEach(name -> locks.put(name, options.apply(lock(name)).options()));
-        return new Leases(engine.acquireAll(locks, wait));
+        return new Leases(engine, engine.acquireAll(locks, wait));
     }
 
     /**

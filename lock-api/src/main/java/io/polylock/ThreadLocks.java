@@ -4,7 +4,6 @@ package io.polylock;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.lease.LeaseHandle;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,12 +12,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Distributed locks for code that needs a {@link Lock}. They are reentrant: a thread that holds a lock gets it again, and
  * frees it with its last {@code unlock()}. A thread and a name identify a hold, so {@code unlock()} also works on another
- * {@code Lock} object with the same name. All threads that share locks need the same {@code ThreadLocks}, because another
- * one does not know its holds. Thread-safe.
+ * {@code Lock} object with the same name. All {@code ThreadLocks} of one manager share their holds, and a hold keeps
+ * the options with which it began. The lock of a thread that has ended is no longer renewed. Thread-safe.
  *
  * <pre>{@code
  * ThreadLocks locks = ThreadLocks.of(manager);
@@ -37,6 +37,7 @@ import java.util.function.UnaryOperator;
  * <ul>
  *   <li>The methods that lock throw {@link LockBackendException} if the store refuses the request, and {@code tryLock}
  *       also if the store does not answer. {@code lock} tries again until the store answers.
+ *   <li>{@code tryLock} with a short time waits for the answer to its first request, up to the time limit of a request.
  *   <li>The last {@code unlock()} throws {@link LeaseLostException} if the lock was lost, after it has ended the hold.
  *   <li>If a thread has lost the lock and acquires it again, {@code tryLock} returns false once and ends the hold, so
  *       that there is nothing left to unlock, and {@code lock} throws {@link LeaseLostException}.
@@ -51,12 +52,12 @@ public final class ThreadLocks {
     private final LockManager manager;
     private final UnaryOperator<DistributedLock> options;
 
-    // Only the thread refers to its leases, so that the manager stops to renew them when the thread has ended.
-    private final ThreadLocal<Map<String, Hold>> holds = ThreadLocal.withInitial(HashMap::new);
+    private final ThreadLocal<Map<String, Hold>> holds;
 
     private ThreadLocks(LockManager manager, UnaryOperator<DistributedLock> options) {
         this.manager = Objects.requireNonNull(manager, "manager");
         this.options = Objects.requireNonNull(options, "options");
+        this.holds = manager.threadHolds();
     }
 
     /**
@@ -79,7 +80,7 @@ public final class ThreadLocks {
     }
 
     /**
-     * Returns a lock. It has no conditions.
+     * Returns a lock. It has no conditions, and equals the other locks of this object that have its name.
      *
      * @param name the name of the lock
      * @throws IllegalArgumentException if the name is invalid
@@ -89,7 +90,7 @@ public final class ThreadLocks {
     }
 
     /** A lock that a thread holds, and how often it has acquired it. */
-    private static final class Hold {
+    static final class Hold {
 
         private final LeaseHandle lease;
         private int count = 1;
@@ -157,7 +158,7 @@ public final class ThreadLocks {
                 return enterAgain(hold.get());
             }
             try {
-                start(lock.acquire(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
+                start(lock.acquireWithFullFirstAttempt(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
                 return true;
             } catch (LockTimeoutException e) {
                 return false;
@@ -196,7 +197,9 @@ public final class ThreadLocks {
         }
 
         private void start(Lease lease) {
-            holds.get().put(lock.name(), new Hold((LeaseHandle) lease));
+            LeaseHandle handle = (LeaseHandle) lease;
+            handle.bindTo(Thread.currentThread());
+            holds.get().put(lock.name(), new Hold(handle));
         }
 
         private void end() {
@@ -205,6 +208,22 @@ public final class ThreadLocks {
             if (ofThread.isEmpty()) {
                 holds.remove();
             }
+        }
+
+        private ThreadLocks source() {
+            return ThreadLocks.this;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof ThreadLock same
+                    && same.source() == source()
+                    && same.lock.name().equals(lock.name());
+        }
+
+        @Override
+        public int hashCode() {
+            return lock.name().hashCode();
         }
 
         @Override

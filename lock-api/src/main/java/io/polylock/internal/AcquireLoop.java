@@ -36,6 +36,7 @@ final class AcquireLoop {
     private final AcquireAttempt acquireAttempt;
     private final Waiter waiter;
     private Duration pauseTime = Duration.ZERO;
+    private Duration leastFirstTimeLimit = Duration.ZERO;
     private boolean hasAsked;
     private boolean contendedPublished;
 
@@ -59,8 +60,10 @@ final class AcquireLoop {
      * Waits on the calling thread.
      *
      * @param pause pauses the thread; the wake-up of the waiter must end the pause
+     * @param leastFirstTimeLimit the time that the first request has even if the wait ends earlier
      */
-    LeaseHandle acquire(LockClock.Pause pause) throws InterruptedException {
+    LeaseHandle acquire(LockClock.Pause pause, Duration leastFirstTimeLimit) throws InterruptedException {
+        this.leastFirstTimeLimit = leastFirstTimeLimit;
         waitQueues.join(waiter);
         try {
             Optional<LeaseHandle> lease = runUntilPause();
@@ -117,8 +120,11 @@ final class AcquireLoop {
     }
 
     private Optional<LeaseHandle> ask(AttemptContext attemptContext) throws InterruptedException {
-        hasAsked = true;
         Duration timeLimit = timeLimit();
+        if (!hasAsked && timeLimit.compareTo(leastFirstTimeLimit) < 0) {
+            timeLimit = leastFirstTimeLimit;
+        }
+        hasAsked = true;
         long start = clock.nanoTime();
         AttemptResult result = acquireAttempt.send(waiter.name(), waiter.options(), timeLimit, attemptContext);
         if (result instanceof AttemptResult.Failed failed) {

@@ -88,6 +88,17 @@ public final class Engine {
 
     /** Waits for the lock on the calling thread. */
     public LeaseHandle acquire(LockName name, LockOptions options, Duration wait) throws InterruptedException {
+        return acquire(name, options, wait, Duration.ZERO);
+    }
+
+    /** Waits on the calling thread. The first request has the full time limit, so that a short wait also gets a free lock. */
+    public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
+            throws InterruptedException {
+        return acquire(name, options, wait, answerWithin);
+    }
+
+    private LeaseHandle acquire(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
+            throws InterruptedException {
         Checks.notNegative("a wait", wait);
         options.checkTogether(engineSettings);
         if (wait.isZero()) {
@@ -98,7 +109,8 @@ public final class Engine {
         managerLifecycle.callStarted(runningCall);
         try {
             Waiter waiter = new Waiter(name, options, clock.nanoTime(), wait, pause::wake);
-            return new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter).acquire(pause);
+            return new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter)
+                    .acquire(pause, leastFirstTimeLimit);
         } finally {
             managerLifecycle.callEnded(runningCall);
         }
@@ -171,15 +183,33 @@ public final class Engine {
                 name.value(), Duration.ofNanos(elapsedNanos), Optional.empty(), Optional.empty());
     }
 
-    /** Releases leases in the background if the store does not answer, so that a failed call does not wait for each. */
+    /** Continues in the background after one time limit or a missing answer, because the call is already at its deadline. */
     private void releaseUnused(Iterable<LeaseHandle> leases) {
+        long startNanos = clock.nanoTime();
         boolean answered = true;
         for (LeaseHandle lease : leases) {
-            if (answered) {
+            if (answered && clock.nanoTime() - startNanos < answerWithin.toNanos()) {
                 answered = lease.releaseUnused() != ReleaseOutcome.UNKNOWN;
             } else {
                 engineContext.asyncRequestPool().execute(lease::releaseUnused);
             }
+        }
+    }
+
+    /** Releases leases in their order. Continues in the background when missing answers have cost two time limits. */
+    public void releaseAll(List<LeaseHandle> leases) {
+        Deque<LeaseHandle> remaining = new ArrayDeque<>(leases);
+        long unansweredNanos = 0;
+        while (!remaining.isEmpty() && unansweredNanos < 2 * answerWithin.toNanos()) {
+            long startNanos = clock.nanoTime();
+            if (remaining.remove().release() == ReleaseOutcome.UNKNOWN) {
+                unansweredNanos += clock.nanoTime() - startNanos;
+            }
+        }
+        if (!remaining.isEmpty()) {
+            remaining.forEach(LeaseHandle::end);
+            // One task, so that the other threads stay free for asynchronous calls.
+            engineContext.asyncRequestPool().execute(() -> remaining.forEach(LeaseHandle::release));
         }
     }
 

@@ -215,4 +215,40 @@ class AcquireAllTest {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThat(engineFixture.backend.acquires).isEmpty();
     }
+
+    @Test
+    void closingWaitsForTwoReleasesOnlyIfTheStoreDoesNotAnswer() throws Exception {
+        Leases leases = acquireAll(NAMES, HOUR);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(EngineFixture.TIMEOUT);
+            throw ScriptedBackend.noAnswer();
+        });
+
+        engineFixture.run(() -> {
+            leases.close();
+            return true;
+        });
+
+        assertThat(engineFixture.clock.nanoTime()).isEqualTo(2 * EngineFixture.TIMEOUT.toNanos());
+        assertThat(leases.all()).noneMatch(Lease::isHeld);
+        engineFixture.backend.onRelease(Supplier::get);
+        engineFixture.clock.advance(Duration.ofSeconds(10));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aFailedCallSpendsOneTimeLimitOnSlowReleases() throws Exception {
+        acquireByOtherClient("f", HOUR);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(Duration.ofSeconds(1));
+            return step.get();
+        });
+
+        assertThat(engineFixture.failureOf(() -> acquireAll(List.of("a", "b", "c", "d", "e", "f"), Duration.ZERO)))
+                .isInstanceOf(LockTimeoutException.class);
+
+        assertThat(engineFixture.clock.nanoTime()).isEqualTo(EngineFixture.TIMEOUT.toNanos());
+        engineFixture.clock.advance(Duration.ofSeconds(3));
+        assertThat(held()).isEmpty();
+    }
 }

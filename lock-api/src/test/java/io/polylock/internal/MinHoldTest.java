@@ -214,4 +214,16 @@ class MinHoldTest {
         assertThat(engineFixture.backend.acquires).isEmpty();
         assertThatCode(() -> engineFixture.acquire(lock.withMaxHold(MIN_HOLD))).doesNotThrowAnyException();
     }
+
+    @Test
+    void aLongMinimumHoldEndsByItsTtlWithoutARelease() {
+        Duration hour = Duration.ofHours(1);
+        Lease lease = engineFixture.acquire(engineFixture.lock.withMinHold(hour));
+        advanceTo(Duration.ofMinutes(1));
+
+        lease.close();
+
+        assertFreeFrom(hour);
+        assertThat(engineFixture.backend.releases).isEmpty();
+    }
 }

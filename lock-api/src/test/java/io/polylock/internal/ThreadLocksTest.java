@@ -225,15 +225,12 @@ class ThreadLocksTest {
     }
 
     @Test
-    void aLeaseOfAThreadThatHasEndedIsNotRenewedForEver() throws Exception {
+    void aLeaseOfAThreadThatHasEndedIsNotRenewed() throws Exception {
         Thread thread = new Thread(lock::tryLock);
         thread.start();
         thread.join(Duration.ofSeconds(10).toMillis());
         assertThat(isTaken()).isTrue();
-        for (int i = 0; i < 100 && isTaken(); i++) {
-            System.gc();
-            engineFixture.clock.advance(EngineFixture.TTL);
-        }
+        engineFixture.clock.advance(EngineFixture.TTL);
         assertThat(isTaken()).isFalse();
     }
 
@@ -271,5 +268,38 @@ class ThreadLocksTest {
     @Test
     void aDistributedLockHasNoConditions() {
         assertThatThrownBy(lock::newCondition).isInstanceOf(UnsupportedOperationException.class);
+    }
+
+    @Test
+    void allThreadLocksOfAManagerShareTheirHolds() {
+        Lock inner = ThreadLocks.of(engineFixture.manager).lock(EngineFixture.NAME);
+        lock.lock();
+
+        assertThat(inner.tryLock()).isTrue();
+
+        inner.unlock();
+        assertThat(isTaken()).isTrue();
+        lock.unlock();
+        assertThat(isTaken()).isFalse();
+    }
+
+    @Test
+    void locksOfOneNameAreEqual() {
+        assertThat(locks.lock(EngineFixture.NAME))
+                .isEqualTo(lock)
+                .hasSameHashCodeAs(lock)
+                .isNotEqualTo(locks.lock("other"));
+    }
+
+    @Test
+    void onlyTheFirstRequestOfAShortTryLockHasTheFullTimeLimit() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofHours(1));
+
+        boolean acquired = engineFixture.run(() -> lock.tryLock(10, TimeUnit.MILLISECONDS));
+
+        assertThat(acquired).isFalse();
+        assertThat(engineFixture.backend.acquires)
+                .extracting(call -> call.request().answerWithin())
+                .containsExactly(EngineFixture.TIMEOUT, Duration.ofMillis(10));
     }
 }

@@ -63,6 +63,7 @@ public final class ActiveLease {
     private final UndoQueue undoQueue;
     private final Duration answerWithin;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
+    private volatile Optional<Thread> holdingThread = Optional.empty();
 
     public ActiveLease(
             LeaseServices leaseServices,
@@ -90,10 +91,15 @@ public final class ActiveLease {
         handle = Optional.of(new WeakReference<>(leaseHandle));
     }
 
-    /** Returns whether the lease is held although the application has no reference to it any more. */
+    void bindTo(Thread thread) {
+        holdingThread = Optional.of(thread);
+    }
+
+    /** Returns whether the lease is held although the application has no reference to it, or its thread has ended. */
     public boolean isAbandoned() {
         return leaseState.phase() == Phase.HELD
-                && handle.filter(reference -> reference.refersTo(null)).isPresent();
+                && (handle.filter(reference -> reference.refersTo(null)).isPresent()
+                        || holdingThread.filter(thread -> !thread.isAlive()).isPresent());
     }
 
     /** Identifies the lease in events. */
@@ -215,18 +221,32 @@ public final class ActiveLease {
         leaseState.addLossAction(action).ifPresent(cause -> lossCallbacks.run(action, cause));
     }
 
-    /** Releases the lease. The lock stays taken until its minimum hold is over. */
-    ReleaseOutcome release() {
+    void end() {
         report(leaseState.loseIfExpired());
         leaseState.end();
-        leaseState.postponeRelease().ifPresent(delay -> releaser.releaseLater(this, delay));
+    }
+
+    /**
+     * Plans no release if more than a TTL of the minimum hold is left: all requests so far had the end of the minimum hold as the end
+     * of their TTL, so the store frees the lock then, apart from the delay of a request, and
+     * a timer would only occupy memory.
+     */
+    private void releaseAfterMinHold(Duration delay) {
+        if (delay.compareTo(ttl) <= 0) {
+            releaser.releaseLater(this, delay);
+        }
+    }
+
+    /** Releases the lease. The lock stays taken until its minimum hold is over. */
+    ReleaseOutcome release() {
+        end();
+        leaseState.postponeRelease().ifPresent(this::releaseAfterMinHold);
         return releaseNow();
     }
 
     /** Releases the lease without regard to its minimum hold. */
     ReleaseOutcome releaseNow() {
-        report(leaseState.loseIfExpired());
-        leaseState.end();
+        end();
         ReleaseOutcome outcome = leaseState.knownOutcome().orElseGet(this::releaseInStore);
         publishReleased(outcome);
         releaser.leaseEnded(this);

@@ -60,6 +60,16 @@ public final class LeaseHandle implements Lease {
         return lease.lossCause();
     }
 
+    /** Stops the renewals when a thread has ended, because no other thread can release this lease. */
+    public void bindTo(Thread thread) {
+        lease.bindTo(thread);
+    }
+
+    /** Ends the lease and its renewals without a request. A release must follow. */
+    public void end() {
+        lease.end();
+    }
+
     /**
      * Returns whether the lease has ended for good. After the machine slept, a lease is neither held nor lost until the
      * store has renewed it.
@@ -94,6 +104,15 @@ public final class LeaseHandle implements Lease {
     @Override
     public void close() {
         lease.release();
+        throwIfLost();
+    }
+
+    /**
+     * Reports the loss of a lease that has ended, once.
+     *
+     * @throws LeaseLostException if it was lost
+     */
+    public void throwIfLost() {
         if (closed.compareAndSet(false, true)) {
             lease.lossCause().ifPresent(cause -> {
                 throw new LeaseLostException(lockName(), cause);

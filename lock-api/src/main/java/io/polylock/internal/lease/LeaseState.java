@@ -187,8 +187,8 @@ final class LeaseState {
     }
 
     /**
-     * Records the outcome of a release before the end of the minimum hold, although it is sent later. Returns the time
-     * after which it must be sent; empty if the minimum hold is over, or if the lease was released before.
+     * Records the outcome of a release before the end of the minimum hold, although the lock stays taken. Returns the time
+     * until the lock may be free; empty if the minimum hold is over, or if the lease was released before.
      */
     synchronized Optional<Duration> postponeRelease() {
         Duration remaining = remainingMinHold();

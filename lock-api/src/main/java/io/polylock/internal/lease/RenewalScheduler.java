@@ -186,7 +186,8 @@ public final class RenewalScheduler {
                 SafeLog.log(
                         Level.WARNING,
                         () -> "the lease on lock '" + lease.request().name() + "' is not renewed any more, because the"
-                                + " application has no reference to it; close every lease");
+                                + " application has no reference to it; close every lease, and unlock a Lock"
+                                + " before its thread ends");
             } else if (timeLimit > 0) {
                 byTimeLimit
                         .computeIfAbsent(magnitude(timeLimit), absent -> new ArrayList<>())
