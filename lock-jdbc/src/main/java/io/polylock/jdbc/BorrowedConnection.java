@@ -158,6 +158,7 @@ final class BorrowedConnection {
     static void execute(Connection connection, String command) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(command);
+            StandbyWait.requireCompleted(statement);
         }
     }
 

@@ -225,7 +225,12 @@ final class ConnectionTemplate {
         }
         try {
             BorrowedConnection.limitWait(borrowed.connection(), pending.deadline());
-            return strategy != RetryStrategy.READ_WRITE || !borrowed.isOnReadOnlyServer();
+            if (strategy == RetryStrategy.READ_WRITE && borrowed.isOnReadOnlyServer()) {
+                borrowed.markBroken(); // after a failover, only a new connection finds the new primary
+                validateConnections(); // the pool may lend the closed connection once more
+                return false;
+            }
+            return true;
         } catch (SQLException e) {
             borrowed.abandonStatement(pending.permit());
             return false;

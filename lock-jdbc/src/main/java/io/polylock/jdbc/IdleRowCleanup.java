@@ -8,7 +8,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jdbi.v3.core.Handle;
-import org.jdbi.v3.core.Jdbi;
 
 /**
  * Deletes the rows of locks that were unused for an hour, in small batches. Skips locked rows. Thread-safe.
@@ -63,7 +62,7 @@ final class IdleRowCleanup {
 
     private Batch deleteAfter(String name, Duration retention) {
         return executor.runOnUnreservedConnection(Deadline.in(BATCH_TIME_LIMIT), (connection, deadline) -> {
-            try (Handle handle = Jdbi.create(connection).open()) {
+            try (Handle handle = JdbiHandles.open(connection)) {
                 return handle.createQuery(sql.deleteIdle())
                         .bind("after", name)
                         .bind("limit", BATCH)

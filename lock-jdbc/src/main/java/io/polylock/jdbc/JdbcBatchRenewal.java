@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import org.jdbi.v3.core.Handle;
-import org.jdbi.v3.core.Jdbi;
 import org.jdbi.v3.core.statement.Query;
 
 /**
@@ -95,7 +94,7 @@ final class JdbcBatchRenewal implements BatchRenewal {
     }
 
     static Set<Integer> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd) {
-        try (Handle handle = Jdbi.create(connection).open()) {
+        try (Handle handle = JdbiHandles.open(connection)) {
             return bind(handle.createQuery(statement), requests)
                     .bind("ttls", requests.stream().map(LockRequest::ttlMicros).toArray(Long[]::new))
                     .bind("lockTimeout", LockSql.lockTimeout(waitEnd))
@@ -111,7 +110,7 @@ final class JdbcBatchRenewal implements BatchRenewal {
         }
         try {
             return executor.run(deadline, (connection, untilDeadline) -> {
-                try (Handle handle = Jdbi.create(connection).open()) {
+                try (Handle handle = JdbiHandles.open(connection)) {
                     return bind(handle.createQuery(sql.findOwners()), requests)
                             .map((row, context) -> reason(row))
                             .list();

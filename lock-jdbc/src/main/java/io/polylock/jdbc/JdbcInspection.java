@@ -4,13 +4,13 @@ package io.polylock.jdbc;
 import io.polylock.internal.support.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
+import io.polylock.spi.Inspection.Page;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jdbi.v3.core.Handle;
-import org.jdbi.v3.core.Jdbi;
 
 /** Shows and revokes the locks of a table. Thread-safe. */
 final class JdbcInspection implements Inspection {
@@ -37,7 +37,7 @@ final class JdbcInspection implements Inspection {
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
         return executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = Jdbi.create(connection).open()) {
+            try (Handle handle = JdbiHandles.open(connection)) {
                 return handle.createQuery(sql.inspect())
                         .bind("name", name.value())
                         .map((row, context) -> RowReader.holder(row))
@@ -50,7 +50,7 @@ final class JdbcInspection implements Inspection {
     public Page list(Optional<String> after, int limit, Duration answerWithin) {
         List<Holder> holders = executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = Jdbi.create(connection).open()) {
+            try (Handle handle = JdbiHandles.open(connection)) {
                 return handle.createQuery(sql.list())
                         .bind("after", after.orElse(""))
                         .bind("limit", limit)
@@ -67,7 +67,7 @@ final class JdbcInspection implements Inspection {
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
         return executor.run(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = Jdbi.create(connection).open()) {
+            try (Handle handle = JdbiHandles.open(connection)) {
                 return handle.createQuery(capabilities.canNotify() ? sql.revokeAndNotify() : sql.revoke())
                         .bind("name", name.value())
                         .bind("releaser", ownWaiterId.get())

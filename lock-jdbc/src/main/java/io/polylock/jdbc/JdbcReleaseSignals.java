@@ -12,6 +12,8 @@ import io.polylock.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.spi.LockName;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
@@ -21,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jdbi.v3.core.Handle;
-import org.jdbi.v3.core.Jdbi;
 import org.jdbi.v3.core.statement.SqlStatement;
 
 /**
@@ -145,7 +146,7 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
     /** Registers this client in the row of a lock, again if its id has changed meanwhile. Returns whether the lock is held. */
     private boolean register(LockName lock, String waiterId, Deadline deadline) {
         boolean held = executor.runOnUnreservedConnection(deadline, (connection, untilDeadline) -> {
-            try (Handle handle = Jdbi.create(connection).open()) {
+            try (Handle handle = JdbiHandles.open(connection)) {
                 return bind(handle.createQuery(sql.register()), lock, untilDeadline)
                         .bind("waiter", waiterId)
                         .mapTo(Boolean.class)
@@ -177,7 +178,7 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
         Deadline deadline = Deadline.in(BACKGROUND_TIME_LIMIT);
         try {
             executor.run(deadline, (connection, untilDeadline) -> {
-                try (Handle handle = Jdbi.create(connection).open()) {
+                try (Handle handle = JdbiHandles.open(connection)) {
                     return bind(handle.createUpdate(sql.unregister()), lock, untilDeadline)
                             .bind("waiter", waiterId)
                             .execute();

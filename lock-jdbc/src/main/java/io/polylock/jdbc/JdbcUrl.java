@@ -102,11 +102,13 @@ final class JdbcUrl {
         source.setURL(driverUrl.text());
         driverUrl.user().ifPresent(source::setUser);
         driverUrl.password().ifPresent(source::setPassword);
+        int hosts = source.getServerNames().length;
         if (!has(PGProperty.CONNECT_TIMEOUT)) {
-            source.setConnectTimeout(DEFAULT_CONNECT_SECONDS);
+            // a host that is off must leave a part of the 2 s of a request to the next one
+            source.setConnectTimeout(hosts > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
         }
         if (!has(PGProperty.LOGIN_TIMEOUT)) {
-            source.setLoginTimeout(Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
+            source.setLoginTimeout(hosts * Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
         }
         if (!has(PGProperty.CANCEL_SIGNAL_TIMEOUT)) {
             source.setCancelSignalTimeout(DEFAULT_CONNECT_SECONDS);

@@ -51,6 +51,7 @@ final class NamedStatement {
                 statement.setObject(++index, values.get(parameter));
             }
             try (ResultSet row = statement.executeQuery()) {
+                StandbyWait.requireCompleted(statement);
                 return row.next() ? Optional.of(reader.read(row)) : Optional.empty();
             }
         }

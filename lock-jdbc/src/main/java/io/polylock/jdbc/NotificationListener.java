@@ -52,6 +52,9 @@ final class NotificationListener implements AutoCloseable {
     private final PostgresErrors errors;
     private final Handler handler;
 
+    /** Set while a proxy is known to be between, so that a subscription does not wait for another attempt to connect. */
+    private final ExpiringFlag behindProxy = new ExpiringFlag(Duration.ofMinutes(1));
+
     /** Whether a connection was lost since the thread started. Used by the thread only. */
     private boolean reconnecting;
 
@@ -85,6 +88,9 @@ final class NotificationListener implements AutoCloseable {
      * @throws LockBackendException if there is no connection before the deadline, or the server refused it
      */
     String awaitWaiterId(Deadline deadline) {
+        if (behindProxy.isSet()) {
+            throw errors.proxyBetween();
+        }
         try {
             return start().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
@@ -166,7 +172,7 @@ final class NotificationListener implements AutoCloseable {
             borrowed.prepare(Deadline.in(ANSWER_WITHIN));
             Connection session = borrowed.connection();
             // before LISTEN, because a proxy that pools by transaction would leave that in a session of another client
-            String id = ServerProcess.of(session).orElseThrow(errors::proxyBetween) + " " + clientId;
+            String id = ServerProcess.of(session).orElseThrow(this::proxyBetween) + " " + clientId;
             BorrowedConnection.execute(session, "LISTEN " + channel(clientId));
             String advisoryLock = SqlFragments.advisoryLock("'" + id + "'");
             BorrowedConnection.execute(session, "SELECT pg_catalog.pg_advisory_lock(" + advisoryLock + ")");
@@ -184,6 +190,11 @@ final class NotificationListener implements AutoCloseable {
             unregister();
             borrowed.giveBack();
         }
+    }
+
+    private LockBackendException proxyBetween() {
+        behindProxy.set();
+        return errors.proxyBetween();
     }
 
     private void receive(Connection session) throws SQLException {

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLState;
 
@@ -20,6 +21,13 @@ final class PostgresErrors {
     private static final String PERMISSION_DENIED = "42501";
     private static final String ENCODING =
             "stores text in an encoding that cannot represent every lock name (use UTF8)";
+
+    private static final String SHARED_STATEMENTS =
+            "is probably behind a proxy that does not support prepared statements (add prepareThreshold=0 to the URL)";
+
+    /** The messages of PgBouncer about a login. It has the SQL state 08P01 for all its errors, and does not translate them. */
+    private static final Pattern LOGIN_AT_PROXY =
+            Pattern.compile("authentication failed|no such user|no such database");
 
     /**
      * Beginnings of the SQL states with which a server closes the connection, or may have closed it: connection errors, shutdown,
@@ -55,6 +63,10 @@ final class PostgresErrors {
             "has no connection left",
             "25006",
             "is read-only: a standby, or a server with default_transaction_read_only = on",
+            "26000",
+            SHARED_STATEMENTS,
+            "42P05",
+            SHARED_STATEMENTS,
             "25P02",
             "returned a connection with a failed transaction");
 
@@ -77,16 +89,31 @@ final class PostgresErrors {
         if (PERMANENT.containsKey(state)) {
             return permanent(state, failure);
         }
+        if (sqlError(failure).filter(PostgresErrors::isRejectedLogin).isPresent()) {
+            return refused("refused the login" + reason(failure), failure);
+        }
         return new LockBackendException(Outcome.NOT_APPLIED, "no connection to " + server + reason(failure), failure);
+    }
+
+    /** Whether a proxy has rejected the login, or the driver has no password for it. */
+    private static boolean isRejectedLogin(SQLException error) {
+        if (PSQLState.PROTOCOL_VIOLATION.getState().equals(error.getSQLState())) {
+            return LOGIN_AT_PROXY.matcher(String.valueOf(error.getMessage())).find();
+        }
+        return PSQLState.CONNECTION_REJECTED.getState().equals(error.getSQLState())
+                && String.valueOf(error.getMessage()).contains("password");
     }
 
     /** The error for a failure after the statement was sent. */
     LockBackendException statementFailed(Throwable failure) {
         Optional<SQLException> reported = reportedError(failure);
         if (reported.isEmpty()) {
+            boolean isUnconfirmed =
+                    sqlError(failure).filter(StandbyWait::wasCancelled).isPresent();
             return new LockBackendException(
                     Outcome.UNKNOWN,
-                    server + " gave no answer" + reason(failure) + "; whether the request was applied is unknown",
+                    server + (isUnconfirmed ? " did not confirm a commit" : " gave no answer") + reason(failure)
+                            + "; whether the request was applied is unknown",
                     failure);
         }
         String state = reported.get().getSQLState();

@@ -29,11 +29,12 @@ final class SessionSettings {
         try {
             int networkTimeout = opened.getNetworkTimeout();
             opened.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
-            if (ServerProcess.of(opened).isPresent()) {
+            boolean isDirect = ServerProcess.of(opened).isPresent();
+            if (isDirect) {
                 BorrowedConnection.execute(opened, SETTINGS);
             }
             opened.setNetworkTimeout(Runnable::run, networkTimeout);
-            return opened;
+            return isDirect ? opened : SharedSession.keepingIsolation(opened);
         } catch (SQLException | RuntimeException | Error e) {
             BorrowedConnection.abort(opened);
             throw e;

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariConfig;
+import io.polylock.ManagerOptions;
 import io.polylock.servers.LogCapture;
 import io.polylock.spi.BackendUrl;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.logging.Level;
 import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.Test;
@@ -105,5 +107,14 @@ class JdbcUrlTest {
                 .pool(new PGSimpleDataSource());
 
         assertThat(pool.getTransactionIsolation()).isEqualTo("TRANSACTION_READ_COMMITTED");
+    }
+
+    @Test
+    void aHostThatIsOffLeavesTimeForTheNextOne() {
+        PGSimpleDataSource source = (PGSimpleDataSource)
+                JdbcUrl.of(BackendUrl.parse("jdbc:postgresql://a,b/db")).connections();
+
+        assertThat(Duration.ofSeconds(source.getConnectTimeout())).isLessThan(ManagerOptions.DEFAULTS.answerWithin());
+        assertThat(source.getLoginTimeout()).isGreaterThan(2 * source.getConnectTimeout());
     }
 }

@@ -230,4 +230,14 @@ class NoConnectionIT {
         config.setInitializationFailTimeout(-1);
         return new HikariDataSource(config);
     }
+
+    @Test
+    void aMissingPasswordIsRefused() {
+        try (PostgresServer own = PostgresServer.start();
+                LockManager locks = LockManager.open(own.url().replace("user=polylock", "user=postgres"))) {
+            assertThatThrownBy(() -> locks.lock("job").acquire(Duration.ofSeconds(20)))
+                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
+                            .isEqualTo(Outcome.REFUSED));
+        }
+    }
 }

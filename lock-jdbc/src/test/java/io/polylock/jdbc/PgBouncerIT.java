@@ -56,10 +56,14 @@ class PgBouncerIT {
     static void start() throws IOException {
         server = PostgresServer.start();
         open(server.url() + "&polylock.createTable=true").close();
+        try (Admin admin = Admin.of(server)) {
+            admin.run("ALTER DATABASE polylock SET default_transaction_isolation = serializable");
+        }
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
+        Path users = Files.writeString(directory.resolve("users.txt"), "\"polylock\" \"example\"\n");
         Path settings = Files.writeString(
                 directory.resolve("pgbouncer.ini"),
                 """
@@ -69,12 +73,13 @@ class PgBouncerIT {
                 listen_addr = 127.0.0.1
                 listen_port = %s
                 unix_socket_dir =
-                auth_type = any
+                auth_type = md5
+                auth_file = %s
                 pool_mode = transaction
                 default_pool_size = 2
                 ignore_startup_parameters = extra_float_digits
                 """
-                        .formatted(server.port(), port));
+                        .formatted(server.port(), port, users));
         List<String> command = new ArrayList<>();
         command.add(System.getProperty("polylock.pgbouncer.binary", "/usr/sbin/pgbouncer"));
         if (System.getProperty("user.name").equals("root")) {
@@ -85,7 +90,7 @@ class PgBouncerIT {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
-        url = "jdbc:postgresql://127.0.0.1:" + port + "/polylock?user=polylock&prepareThreshold=0";
+        url = "jdbc:postgresql://127.0.0.1:" + port + "/polylock?user=polylock&password=example&prepareThreshold=0";
         Eventually.until(Duration.ofSeconds(20), PgBouncerIT::answers);
     }
 
@@ -119,8 +124,18 @@ class PgBouncerIT {
                 assertThat(token(proxied.tryAcquire(request))).isPositive();
                 assertThat(query(other, "SHOW lock_timeout")).isEqualTo("0");
                 assertThat(query(other, "SHOW enable_seqscan")).isEqualTo("on");
+                assertThat(query(other, "SHOW transaction_isolation")).isEqualTo("serializable");
                 assertThat(proxied.release(request)).isEqualTo(Ownership.HELD);
             }
+        }
+    }
+
+    @Test
+    void aLoginThatTheProxyRejectsIsRefused() {
+        try (LockManager locks = LockManager.open(url.replace("password=example", "password=wrong"))) {
+            assertThatThrownBy(() -> locks.lock("job").acquire(Duration.ofSeconds(20)))
+                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
+                            .isEqualTo(Outcome.REFUSED));
         }
     }
 
@@ -133,6 +148,9 @@ class PgBouncerIT {
             assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofSeconds(5)))
                     .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
                             .isEqualTo(Outcome.REFUSED))
+                    .hasMessageContaining("is reached through a proxy");
+            // the next subscription needs no time, because the refusal is known
+            assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofNanos(1)))
                     .hasMessageContaining("is reached through a proxy");
         }
         assertNoSessionListens();

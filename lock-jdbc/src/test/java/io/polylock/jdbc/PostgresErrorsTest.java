@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
@@ -37,6 +38,14 @@ class PostgresErrorsTest {
         assertThat(errors.statementFailed(error).outcome()).isEqualTo(outcome);
         assertThat(PostgresErrors.reportedError(error).isPresent()).isEqualTo(outcome != Outcome.UNKNOWN);
         assertThat(RetryStrategy.after(error).isPresent()).isEqualTo(state.equals("40001"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"26000", "42P05"})
+    void anErrorAboutAPreparedStatementNamesTheOptionForProxies(String state) {
+        PSQLException error = new PSQLException(new ServerErrorMessage("SERROR\0C" + state + "\0MS_1\0"));
+
+        assertThat(errors.statementFailed(error)).hasMessageContaining("prepareThreshold=0");
     }
 
     @Test
