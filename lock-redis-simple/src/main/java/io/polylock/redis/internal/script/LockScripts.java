@@ -4,7 +4,8 @@ package io.polylock.redis.internal.script;
 /**
  * The Lua text of all scripts. Each script is one request, and checks everything before its first write, so that an error leaves
  * nothing half done. Replies contain large numbers as text, because Redis truncates the doubles of Lua. A script defines few
- * functions, and some only where it needs them, because Redis creates them again in each run.
+ * functions, and some only where it needs them, because Redis creates them again in each run. A computed TTL is passed as text,
+ * because Redis 7.2.4 writes a round number with an exponent and then refuses it.
  *
  * <p><b>Companion key.</b> The string {@code token owner label}: the fencing token of the last grant, the first eight digits of its
  * owner token, and its label. It expires one hour (3,600,000 ms) after the lease, or after the server's clock has reached the
@@ -45,9 +46,9 @@ public final class LockScripts {
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
             local token, left = now, ARGV[2]
-            local kept = read(KEYS[2], '')
-            if kept then
-              token = tonumber(string.match(kept, '^(%d+) %x+ '))
+            local companion = read(KEYS[2], '')
+            if companion then
+              token = tonumber(string.match(companion, '^(%d+) %x+ '))
               if not token then
                 return -10
               end
@@ -56,44 +57,47 @@ public final class LockScripts {
               end
             end
             if held == ARGV[1] then
-              left = math.max(left, redis.call('pttl', KEYS[1]))
+              left = string.format('%.0f', math.max(left, redis.call('pttl', KEYS[1])))
             end
             if token >= 9007199254740992 then
               return -11
             end
             """;
 
-    /** Writes the companion key. Needs the token as text in {@code told}. */
-    private static final String WRITE_COMPANION =
-            """
-            local keep = math.max(left, math.ceil((token - now) / 1000)) + 3600000
-            redis.call('set', KEYS[2], told .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', keep)
+    /** The time in ms for which the companion key outlasts the lease. */
+    private static final String RETENTION = "local retention = 3600000\n";
+
+    /** Writes the companion key. Needs the token as text in {@code token_text}. */
+    private static final String WRITE_COMPANION = RETENTION
+            + """
+            local companion_ttl = math.max(left, math.ceil((token - now) / 1000)) + retention
+            redis.call('set', KEYS[2], token_text .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', string.format('%.0f', companion_ttl))
             """;
 
     /** Writes the grant. The companion key comes first, so that a refusal of the second write only leaves a gap in the tokens. */
-    private static final String GRANT = "local told = string.format('%.0f', token)\n"
+    private static final String GRANT = "local token_text = string.format('%.0f', token)\n"
             + WRITE_COMPANION
             + "redis.call('set', KEYS[1], ARGV[1], 'px', left)\n";
 
     /** Adds a channel to the waiting list by RPUSH or LPUSH, unless it is there. Returns false, or the error of Redis. */
     private static final String ADD_TO_WAITING_LIST =
             """
-            local function stand_in_line(channel, push)
+            local function add_waiter(channel, push)
               local waiting = redis.pcall('lrange', KEYS[3], 0, -1)
               if waiting.err then
                 return waiting
               end
-              local standing = false
+              local is_listed = false
               for _, each in ipairs(waiting) do
-                standing = standing or each == channel
+                is_listed = is_listed or each == channel
               end
-              if not standing then
+              if not is_listed then
                 local pushed = redis.pcall(push, KEYS[3], channel)
                 if type(pushed) ~= 'number' then
                   return pushed
                 end
               end
-              redis.pcall('pexpire', KEYS[3], math.max(10000, redis.call('pttl', KEYS[1])))
+              redis.pcall('pexpire', KEYS[3], string.format('%.0f', math.max(10000, redis.call('pttl', KEYS[1]))))
               return false
             end
             """;
@@ -107,36 +111,36 @@ public final class LockScripts {
      */
     private static final String SIGNAL =
             """
-            local function signal(line, own)
+            local function signal(list, own)
               if own then
-                redis.pcall('lrem', line, 1, own)
+                redis.pcall('lrem', list, 1, own)
               end
-              local first = redis.pcall('lpop', line)
+              local first = redis.pcall('lpop', list)
               if type(first) == 'table' or not (first or own) then
                 return false
               end
-              local function tell(channel)
+              local function publish(channel)
                 local sharded = string.find(channel, '{', 1, true)
                 return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
               end
               local forbidden = false
               while type(first) == 'string' do
-                local heard = tell(first)
-                forbidden = type(heard) == 'table'
-                if heard ~= 0 then
+                local receivers = publish(first)
+                forbidden = type(receivers) == 'table'
+                if receivers ~= 0 then
                   break
                 end
-                first = redis.pcall('lpop', line)
+                first = redis.pcall('lpop', list)
               end
               if own then
                 if type(first) ~= 'string' then
-                  tell(own)
+                  publish(own)
                 end
-                redis.pcall('rpush', line, own)
+                redis.pcall('rpush', list, own)
               elseif type(first) ~= 'string' then
                 return forbidden
               end
-              redis.pcall('pexpire', line, 10000)
+              redis.pcall('pexpire', list, 10000)
               return forbidden
             end
             """;
@@ -156,14 +160,14 @@ public final class LockScripts {
               read(KEYS[1], '', 'getex')
               local left = redis.call('pttl', KEYS[1])
               if ARGV[4] then
-                stand_in_line(ARGV[4], ARGV[5])
+                add_waiter(ARGV[4], ARGV[5])
               end
               return left
             end
             """,
                     NEXT_TOKEN,
                     GRANT,
-                    "return told")
+                    "return token_text")
             .withLeaseReply(byte[].class::isInstance);
 
     /*
@@ -187,7 +191,7 @@ public final class LockScripts {
             """,
                     NEXT_TOKEN,
                     GRANT,
-                    "return told")
+                    "return token_text")
             .withLeaseReply(byte[].class::isInstance);
 
     /**
@@ -200,12 +204,12 @@ public final class LockScripts {
               return string.format('%.0f', number)
             end
             local function memory(key, now)
-              local kept = read(key, '')
-              if not kept then
+              local incarnation = read(key, '')
+              if not incarnation then
                 redis.call('set', key, ARGV[#ARGV] .. ' ' .. text(now))
                 return ARGV[#ARGV], now
               end
-              return string.match(kept, '^([%w-]+) (%d+)$')
+              return string.match(incarnation, '^([%w-]+) (%d+)$')
             end
             """;
 
@@ -226,7 +230,7 @@ public final class LockScripts {
             if held and held ~= ARGV[1] and (ARGV[4] == '' or held ~= ARGV[4]) then
               local left = redis.call('pttl', KEYS[1])
               if ARGV[7] then
-                stand_in_line(ARGV[5], ARGV[6])
+                add_waiter(ARGV[5], ARGV[6])
               end
               return left
             end
@@ -241,7 +245,7 @@ public final class LockScripts {
             GRANT,
             """
             local before = not held and 'free' or held == ARGV[1] and 'own' or 'givers'
-            return {told, id, text(math.max(0, now - since)), text(now), before}
+            return {token_text, id, text(math.max(0, now - since)), text(now), before}
             """);
 
     /*
@@ -279,15 +283,15 @@ public final class LockScripts {
             if read(KEYS[1], '') ~= ARGV[1] then
               return 0
             end
-            local told = ARGV[2]
-            local token = tonumber(told)
-            local kept = read(KEYS[2], '')
-            local stored = kept and tonumber(string.match(kept, '^(%d+) %x+ '))
-            if kept and not stored then
+            local token_text = ARGV[2]
+            local token = tonumber(token_text)
+            local companion = read(KEYS[2], '')
+            local stored = companion and tonumber(string.match(companion, '^(%d+) %x+ '))
+            if companion and not stored then
               return -10
             end
             local memory = read(KEYS[3], '')
-            if not kept or not memory or string.match(memory, '^[%w-]+') ~= ARGV[5] then
+            if not companion or not memory or string.match(memory, '^[%w-]+') ~= ARGV[5] then
               return -3
             end
             if stored > token then
@@ -312,15 +316,16 @@ public final class LockScripts {
      */
     public static final Script RENEW = Script.of(
                     READ,
+                    RETENTION,
                     """
             local held = read(KEYS[1], '', 'getex')
             if held ~= ARGV[1] then
               return held and -1 or 0
             end
-            local keep = ARGV[2] + 3600000
-            local kept = redis.call('pttl', KEYS[2])
-            if kept >= 0 and kept < keep then
-              redis.call('pexpire', KEYS[2], keep + 600000)
+            local companion_ttl = ARGV[2] + retention
+            local companion_left = redis.call('pttl', KEYS[2])
+            if companion_left >= 0 and companion_left < companion_ttl then
+              redis.call('pexpire', KEYS[2], string.format('%.0f', companion_ttl + 600000))
             end
             if redis.call('pttl', KEYS[1]) < tonumber(ARGV[2]) then
               redis.call('pexpire', KEYS[1], ARGV[2])
@@ -356,7 +361,7 @@ public final class LockScripts {
             READ,
             ADD_TO_WAITING_LIST,
             """
-            local failure = stand_in_line(ARGV[1], 'rpush')
+            local failure = add_waiter(ARGV[1], 'rpush')
             if failure then
               return string.find(failure.err, 'WRONGTYPE', 1, true) and -13 or failure
             end
@@ -462,11 +467,11 @@ public final class LockScripts {
     public static final Script COMPANIONS = Script.of(
             READ,
             """
-            local kept = {}
+            local companions = {}
             for i, key in ipairs(KEYS) do
-              kept[i] = read(key, '')
+              companions[i] = read(key, '')
             end
-            return kept
+            return companions
             """);
 
     private LockScripts() {}
