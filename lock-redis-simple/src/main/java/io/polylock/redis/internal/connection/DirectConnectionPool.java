@@ -28,6 +28,9 @@ public final class DirectConnectionPool implements ConnectionPool {
     /** Firewalls and servers drop idle connections. A request on a dropped one has an unknown outcome. */
     private static final long LONGEST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+    /** The shortest {@code timeout} after which Redis closes an idle connection. */
+    private static final long MAY_BE_CLOSED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final String place;
     private final BackendUrl.Host address;
     private final ConnectionSettings settings;
@@ -58,6 +61,15 @@ public final class DirectConnectionPool implements ConnectionPool {
 
         boolean isTooOld() {
             return System.nanoTime() - sinceNanos > LONGEST_IDLE_NANOS;
+        }
+
+        /** An idle connection is readable only if the server or a proxy has closed it. Finding that out takes 1 ms and no request. */
+        boolean wasClosed() {
+            try {
+                return System.nanoTime() - sinceNanos > MAY_BE_CLOSED_NANOS && connection.awaitReadable(1);
+            } catch (IOException reset) {
+                return true;
+            }
         }
     }
 
@@ -156,7 +168,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     private Optional<RedisConnection> lastUsed() {
         for (Idle each = idle.pollFirst(); each != null; each = idle.pollFirst()) {
-            if (!each.isTooOld()) {
+            if (!each.isTooOld() && !each.wasClosed()) {
                 return Optional.of(each.connection);
             }
             each.connection.abort();
