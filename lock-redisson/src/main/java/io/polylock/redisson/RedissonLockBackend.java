@@ -80,9 +80,11 @@ public final class RedissonLockBackend implements LockBackend {
      * @param client the client, as {@code Redisson.create()} returns it. It stays open when the backend is closed; shut it down
      *     after the backend
      * @throws IllegalArgumentException if it is a wrapper around a client, or has a name that no server accepts
+     * @throws IllegalStateException if the version of Redisson is too old
      */
     public static RedissonLockBackend of(RedissonClient client) {
         Objects.requireNonNull(client, "client");
+        RedissonVersion.require(RedissonClient.class.getClassLoader());
         return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", () -> {});
     }
 

@@ -33,6 +33,7 @@ public final class RedissonLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
+        RedissonVersion.require(RedissonLockBackendFactory.class.getClassLoader());
         RedissonUrl parsed = RedissonUrl.parse(url);
         return RedissonLockBackend.owning(new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords());
     }

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson;
+
+/** Detects a Redisson that is too old, which would otherwise fail with a linkage error at the first lock. */
+final class RedissonVersion {
+
+    /** The newest type that the backend needs. */
+    private static final String NEWEST_TYPE = "org.redisson.config.DelayStrategy";
+
+    private RedissonVersion() {}
+
+    /** @throws IllegalStateException if the class loader has no suitable Redisson */
+    static void require(ClassLoader loader) {
+        try {
+            Class.forName(NEWEST_TYPE, false, loader);
+        } catch (ClassNotFoundException missing) {
+            throw new IllegalStateException(
+                    "the Redisson on the class path is too old for lock-redisson; upgrade org.redisson:redisson to 3.52 or later",
+                    missing);
+        }
+    }
+}
