@@ -104,8 +104,10 @@
     <skipToolTests>true</skipToolTests>
     <!-- what -Pwide runs: clusters and sentinels, TLS, rights and misconfigured servers, searches through many schedules, the kit on wrong backends, and applications in several processes -->
     <test.wide>topology | setup | search | mutants | applications</test.wide>
+    <!-- what -Pslow runs: the longest tests with the settings of the default build, which must stay within ten minutes -->
+    <test.slow>slow | twenty-jvms</test.slow>
     <!-- what takes minutes runs with -Pfull, what needs root with -Proot -->
-    <excludedGroups>full | root | ${test.wide}</excludedGroups>
+    <excludedGroups>full | root | ${test.wide} | ${test.slow}</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -388,6 +390,10 @@
             <doclint>all,-missing</doclint>
             <failOnWarnings>true</failOnWarnings>
             <quiet>true</quiet>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
             <detectJavaApiLink>false</detectJavaApiLink>
             <excludePackageNames>*.internal</excludePackageNames>
           </configuration>
@@ -475,7 +481,7 @@
 
   <profiles>
     <profile>
-      <!-- the tests that the default build leaves out, and nothing else -->
+      <!-- only the tests of the tools and those of test.wide -->
       <id>wide</id>
       <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
@@ -485,6 +491,14 @@
         <test.forks>2</test.forks>
         <groups>${test.wide}</groups>
         <excludedGroups>full | root</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <groups>${test.slow}</groups>
+        <excludedGroups>full | root | ${test.wide}</excludedGroups>
       </properties>
     </profile>
     <profile>

@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Level;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,6 +50,7 @@ import redis.clients.jedis.RedisClient;
 @EnumSource(
         value = ClientKind.class,
         names = {"URL", "POOLED_CLIENT"})
+@Tag("slow")
 class RedisFaultsIT {
 
     private static final String NAME = "orders/42";

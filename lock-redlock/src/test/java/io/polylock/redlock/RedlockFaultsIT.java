@@ -26,12 +26,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A quorum of five Redis servers, some of which are killed, paused, restarted without data, slow, or disconnected from one
  * client.
  */
+@Tag("slow")
 class RedlockFaultsIT {
 
     /** A node that was down keeps its locks at most so long. */

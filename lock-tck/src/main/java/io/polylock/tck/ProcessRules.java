@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -128,6 +129,7 @@ abstract class ProcessRules extends RuleGroup {
     }
 
     @Test
+    @Tag("twenty-jvms")
     @DisplayName(
             "PRO-3 MUST serve twenty processes that compete for one lock one at a time, with increasing fencing tokens")
     void pro3_twentyProcessesShareOneLock(@TempDir Path directory) throws Exception {

@@ -14,10 +14,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Kotlin compiler accepts the recipes in Kotlin without type arguments, and they work. */
+@Tag("slow")
 class KotlinTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -22,9 +22,11 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Tries typical mistakes in the URLs of all backends, and checks that no message shows the password. */
+@Tag("slow")
 class SecretsInUrlsIT {
 
     private static final String SECRET = "hunter2secret";
