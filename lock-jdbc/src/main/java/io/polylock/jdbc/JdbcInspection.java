@@ -8,11 +8,14 @@ import io.polylock.spi.Inspection.Page;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.jdbi.v3.core.Handle;
 
-/** Shows and revokes the locks of a table. Thread-safe. */
+/**
+ * Shows and revokes the locks of a table. Does not use Jdbi, because the first request of a process would spend its time limit on
+ * loading it. Thread-safe.
+ */
 final class JdbcInspection implements Inspection {
 
     private final LockSql sql;
@@ -37,12 +40,8 @@ final class JdbcInspection implements Inspection {
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
         return executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = JdbiHandles.open(connection)) {
-                return handle.createQuery(sql.inspect())
-                        .bind("name", name.value())
-                        .map((row, context) -> RowReader.holder(row))
-                        .findOne();
-            }
+            return NamedStatement.of(sql.inspect())
+                    .execute(connection, Map.of("name", name.value()), RowReader::holder);
         });
     }
 
@@ -50,13 +49,8 @@ final class JdbcInspection implements Inspection {
     public Page list(Optional<String> after, int limit, Duration answerWithin) {
         List<Holder> holders = executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = JdbiHandles.open(connection)) {
-                return handle.createQuery(sql.list())
-                        .bind("after", after.orElse(""))
-                        .bind("limit", limit)
-                        .map((row, context) -> RowReader.holder(row))
-                        .list();
-            }
+            return NamedStatement.of(sql.list())
+                    .executeForRows(connection, Map.of("after", after.orElse(""), "limit", limit), RowReader::holder);
         });
         Optional<String> lastOfFullPage =
                 holders.stream().skip(limit - 1).findFirst().map(Holder::name);
@@ -67,14 +61,10 @@ final class JdbcInspection implements Inspection {
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
         return executor.run(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
-            try (Handle handle = JdbiHandles.open(connection)) {
-                return handle.createQuery(capabilities.canNotify() ? sql.revokeAndNotify() : sql.revoke())
-                        .bind("name", name.value())
-                        .bind("releaser", ownWaiterId.get())
-                        .bind("lockTimeout", LockSql.lockTimeout(deadline))
-                        .map((row, context) -> RowReader.holder(row))
-                        .findOne();
-            }
+            Map<String, Object> parameters = Map.of(
+                    "name", name.value(), "releaser", ownWaiterId.get(), "lockTimeout", LockSql.lockTimeout(deadline));
+            return NamedStatement.of(capabilities.canNotify() ? sql.revokeAndNotify() : sql.revoke())
+                    .execute(connection, parameters, RowReader::holder);
         });
     }
 }

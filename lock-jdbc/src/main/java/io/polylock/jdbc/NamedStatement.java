@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +46,12 @@ final class NamedStatement {
 
     /** Executes the statement and returns its row. Empty if it has none. */
     <T> Optional<T> execute(Connection connection, Map<String, Object> values, Reader<T> reader) throws SQLException {
+        List<T> rows = executeForRows(connection, values, reader);
+        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
+    }
+
+    <T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
+            throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(text)) {
             int index = 0;
             for (String parameter : parameters) {
@@ -52,7 +59,11 @@ final class NamedStatement {
             }
             try (ResultSet row = statement.executeQuery()) {
                 StandbyWait.requireCompleted(statement);
-                return row.next() ? Optional.of(reader.read(row)) : Optional.empty();
+                List<T> rows = new ArrayList<>(1);
+                while (row.next()) {
+                    rows.add(reader.read(row));
+                }
+                return rows;
             }
         }
     }

@@ -73,7 +73,9 @@ class LockLossIT {
             String holder = "[^ ]+:" + running.pid();
             assertThat(polylock.run("ls").out())
                     .matches("LOCK +HOLDER +TOKEN +TIME LEFT\nbackup +" + holder + " +[0-9]+ +" + TIME_LEFT + "\n");
-            assertThat(polylock.run("ls", "backup", "--json").out())
+            Result json = polylock.run("ls", "backup", "--json");
+            assertThat(json.out())
+                    .as(json.err())
                     .matches("\\[\\{\"lock\": \"backup\", \"holder\": \"" + holder
                             + "\", \"token\": [0-9]+, \"millisLeft\": [0-9]+}]\n");
 
