@@ -143,7 +143,7 @@ class RunIT {
     void theJarAlsoHasWhatRedissonNeeds() throws InterruptedException {
         String url = SERVER.url().replace("redis:", "redisson:");
         try (LockManager locks = LockManager.open(url)) {
-            Lease lease = locks.lock("redisson").tryAcquire().orElseThrow();
+            Lease lease = locks.lock("redisson").acquire(InstalledCommand.LIMIT);
             Running running =
                     polylock.start("run", "-u", url, "redisson", "echo", "ran").awaitErr("waits for lock");
             lease.close();
