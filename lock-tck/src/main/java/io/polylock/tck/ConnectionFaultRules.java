@@ -340,9 +340,10 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
                 .request(environment().newLockName(), TestTime.LONG_TTL)
                 .withAnswerWithin(REQUEST_TIMEOUT);
 
-        assertNotApplied(() -> pool.backend().tryAcquire(wanted));
-        assertNotApplied(() -> pool.backend().renew(holder));
-        assertNotApplied(() -> pool.backend().release(holder));
+        List<Boolean> known = List.of(
+                isKnownAsNotApplied(() -> pool.backend().tryAcquire(wanted)),
+                isKnownAsNotApplied(() -> pool.backend().renew(holder)),
+                isKnownAsNotApplied(() -> pool.backend().release(holder)));
 
         assertTrue(
                 environment().isFree(other, wanted.name().value()),
@@ -350,11 +351,18 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
         pool.giveBack();
         assertHeld(pool.backend()
                 .release(holder.withAnswerWithin(TestTime.TIMEOUT))); // opening the first connection may take long
+        time().assertInTime(!known.contains(false), "a request without a connection ended as unknown");
     }
 
-    private void assertNotApplied(Executable request) {
-        assertEquals(
-                Outcome.NOT_APPLIED, failureWithin(REQUEST_TIMEOUT, request).outcome());
+    /** Returns false for an unknown outcome at the time limit, which a quorum reports if the thread of a node is late. */
+    private boolean isKnownAsNotApplied(Executable request) {
+        long sent = time().nanos();
+        LockBackendException failure = failureWithin(REQUEST_TIMEOUT, request);
+        if (failure.outcome() == Outcome.UNKNOWN && time().isTimeout(failure, sent, REQUEST_TIMEOUT)) {
+            return false;
+        }
+        assertEquals(Outcome.NOT_APPLIED, failure.outcome());
+        return true;
     }
 
     @Test

@@ -438,7 +438,12 @@ abstract class StoreFaultRules extends RuleGroup {
         Lease lease = renewedLease(name);
         List<LossCause> losses = recordLosses(lease);
 
-        faults().age(new LockName(name), time().renewedTtl());
+        try {
+            faults().age(new LockName(name), time().renewedTtl());
+        } catch (RuntimeException hookFailed) {
+            leases().assertStillHeld(lease); // the hook needs a lock that has not expired yet
+            throw hookFailed;
+        }
 
         LockRequest successor = acquireAsSuccessor(other, lease);
         assertLostToSuccessor(lease, losses, other, successor);
