@@ -235,7 +235,8 @@ public final class DistributedLock {
      * stage is cancelled, and the lock is released when the stage has completed. A {@link CompletableFuture} completes
      * at once when it is cancelled, so work that cannot stop at once needs a stage that ignores the cancellation, such
      * as {@link CompletableFuture#minimalCompletionStage()}. The release runs on a thread of the manager, so it does not
-     * block the thread that completes the stage.
+     * block the thread that completes the stage. If a slow store keeps those threads busy
+     * for the time limit of a request, the future completes before the release.
      *
      * <p>Completing the future in another way, for example by {@code orTimeout}, also ends the wait. Work that is running
      * already continues, and keeps the lock until its stage has completed; {@link #withMaxHold} limits that.

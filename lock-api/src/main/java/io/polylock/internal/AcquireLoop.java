@@ -16,7 +16,6 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
-import io.polylock.spi.ReleaseSignals;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
@@ -34,6 +33,7 @@ final class AcquireLoop {
     private final ManagerLifecycle managerLifecycle;
     private final WaitQueues waitQueues;
     private final AcquireAttempt acquireAttempt;
+    private final QueueSubscriber queueSubscriber;
     private final Waiter waiter;
     private Duration pauseTime = Duration.ZERO;
     private Duration leastFirstTimeLimit = Duration.ZERO;
@@ -53,6 +53,7 @@ final class AcquireLoop {
         this.managerLifecycle = managerLifecycle;
         this.waitQueues = waitQueues;
         this.acquireAttempt = acquireAttempt;
+        this.queueSubscriber = new QueueSubscriber(engineContext, waitQueues);
         this.waiter = waiter;
     }
 
@@ -97,7 +98,7 @@ final class AcquireLoop {
                     return lease;
                 }
             } else if (step instanceof WaitStep.Subscribe subscribe) {
-                subscribe(subscribe.queueId());
+                queueSubscriber.subscribe(waiter.name(), subscribe.queueId());
             } else if (step instanceof WaitStep.Inspect inspect) {
                 inspect(inspect.queueId());
             } else if (step instanceof WaitStep.Pause pause) {
@@ -165,29 +166,6 @@ final class AcquireLoop {
             eventPublisher.timedOut(waiter.name(), waitedNanos);
         } else if (reason instanceof LockBackendException failure) {
             eventPublisher.failed(waiter.name(), failure.outcome(), waitedNanos);
-        }
-    }
-
-    private void subscribe(long queueId) {
-        Optional<ReleaseSignals> signals = backend.feature(ReleaseSignals.class);
-        if (signals.isEmpty()) {
-            waitQueues.signalsUnavailable(waiter.name(), queueId);
-            return;
-        }
-        try {
-            QueueSignalListener listener = new QueueSignalListener(waitQueues, eventPublisher, waiter.name(), queueId);
-            ReleaseSignals.Subscription subscription = signals.get().watch(waiter.name(), listener, timeLimit());
-            waitQueues.subscribed(waiter.name(), queueId, subscription);
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(
-                    Level.DEBUG,
-                    () -> "subscribing to releases of lock '" + waiter.name() + "' failed; it is polled instead",
-                    e);
-            if (e instanceof LockBackendException failure && failure.outcome() == Outcome.REFUSED) {
-                waitQueues.signalsUnavailable(waiter.name(), queueId);
-            } else {
-                waitQueues.subscriptionFailed(waiter.name(), queueId);
-            }
         }
     }
 

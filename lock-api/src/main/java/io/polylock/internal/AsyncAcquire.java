@@ -2,6 +2,8 @@
 package io.polylock.internal;
 
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.FutureCompleter;
 import io.polylock.internal.lease.LeaseHandle;
@@ -11,7 +13,6 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +25,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class AsyncAcquire {
 
+    /** Acquires the lock with one request, for a wait of zero. */
+    interface SingleAttempt {
+        LeaseHandle send(Duration timeLimit) throws InterruptedException;
+    }
+
     private final LockClock clock;
+    private final Duration answerWithin;
     private final LockClock.Workers workers;
     private final Executor requestPool;
     private final FutureCompleter futureCompleter;
@@ -32,15 +39,15 @@ final class AsyncAcquire {
     private final WaitQueues waitQueues;
     private final Waiter waiter;
     private final AcquireLoop acquireLoop;
-    private final Callable<LeaseHandle> singleAttempt;
+    private final SingleAttempt singleAttempt;
     private final CompletableFuture<Lease> future = new CompletableFuture<>();
     private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
     private final AtomicBoolean ended = new AtomicBoolean();
+    private final AtomicBoolean attemptDecided = new AtomicBoolean();
     private final AtomicInteger wakeUps = new AtomicInteger();
     private volatile LockClock.Scheduled nextRun = () -> {};
     private volatile LockClock.Scheduled timeout = () -> {};
 
-    /** @param singleAttempt acquires the lock with one request, for a wait of zero */
     AsyncAcquire(
             EngineContext engineContext,
             ManagerLifecycle managerLifecycle,
@@ -49,8 +56,9 @@ final class AsyncAcquire {
             LockName name,
             LockOptions options,
             Duration wait,
-            Callable<LeaseHandle> singleAttempt) {
+            SingleAttempt singleAttempt) {
         this.clock = engineContext.clock();
+        this.answerWithin = engineContext.answerWithin();
         this.workers = engineContext.workers();
         this.requestPool = engineContext.asyncRequestPool();
         this.futureCompleter = engineContext.futureCompleter();
@@ -74,7 +82,9 @@ final class AsyncAcquire {
             future.completeExceptionally(managerClosed);
             return;
         }
-        if (!waiter.triesOnce()) {
+        if (waiter.triesOnce()) {
+            timeout = workers.after(answerWithin, this::failIfUnsent);
+        } else {
             waitQueues.join(waiter);
             Duration remaining = Duration.ofNanos(waiter.remainingNanos(clock.nanoTime()));
             timeout = workers.after(remaining, this::timeOut);
@@ -105,8 +115,11 @@ final class AsyncAcquire {
             return;
         }
         try {
-            Optional<LeaseHandle> lease =
-                    waiter.triesOnce() ? Optional.of(singleAttempt.call()) : acquireLoop.runUntilPause();
+            if (waiter.triesOnce()) {
+                sendSingleAttempt();
+                return;
+            }
+            Optional<LeaseHandle> lease = acquireLoop.runUntilPause();
             if (lease.isPresent()) {
                 succeed(lease.get());
             } else {
@@ -117,6 +130,28 @@ final class AsyncAcquire {
             failClosed();
         } catch (Exception | Error e) {
             fail(e);
+        }
+    }
+
+    /** The time limit counts from the call, because the request may have waited for a thread. */
+    private void sendSingleAttempt() throws InterruptedException {
+        Duration remaining = answerWithin.minusNanos(waiter.waitedNanos(clock.nanoTime()));
+        if (remaining.isNegative() || remaining.isZero()) {
+            failIfUnsent();
+        } else if (attemptDecided.compareAndSet(false, true)) {
+            succeed(singleAttempt.send(remaining));
+        }
+    }
+
+    private void failIfUnsent() {
+        if (!ended.get() && attemptDecided.compareAndSet(false, true)) {
+            LockBackendException failure = new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    "lock '" + waiter.name()
+                            + "': the store did not answer the asynchronous calls before this one within "
+                            + answerWithin);
+            acquireLoop.publishEnd(failure);
+            fail(failure);
         }
     }
 

@@ -5,12 +5,15 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LossCause;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
@@ -21,12 +24,16 @@ import java.util.function.Function;
 final class AsyncCall<T> {
 
     private final Function<? super Lease, ? extends CompletionStage<T>> body;
+    private final LockClock.Workers workers;
+    private final Duration answerWithin;
     private final Executor asyncReleases;
     private final Executor futureCompleter;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
     AsyncCall(EngineContext engineContext, Function<? super Lease, ? extends CompletionStage<T>> body) {
         this.body = Objects.requireNonNull(body, "body");
+        this.workers = engineContext.workers();
+        this.answerWithin = engineContext.answerWithin();
         this.asyncReleases = engineContext.asyncReleases();
         this.futureCompleter = engineContext.futureCompleter();
     }
@@ -58,9 +65,8 @@ final class AsyncCall<T> {
         }
         CompletionStage<T> stage = startBody(lease);
         cancelWithResult(stage);
-        // The release has its own thread, because it may block and the stage may complete on an event loop.
         CompletionStage<T> unused = stage.whenComplete(
-                (value, failure) -> asyncReleases.execute(() -> end(lease, value, Optional.ofNullable(failure))));
+                (value, failure) -> releaseAndThen(lease, () -> end(lease, value, Optional.ofNullable(failure))));
     }
 
     private CompletionStage<T> startBody(Lease lease) {
@@ -83,11 +89,36 @@ final class AsyncCall<T> {
         });
     }
 
-    private void end(Lease lease, T value, Optional<Throwable> failure) {
+    /**
+     * Releases on another thread, because that may block and the stage may complete on an event loop. If no thread is free
+     * within the time limit of a request, the result completes first.
+     */
+    private void releaseAndThen(LeaseHandle lease, Runnable completion) {
+        lease.end();
+        AtomicBoolean decided = new AtomicBoolean();
+        asyncReleases.execute(() -> {
+            boolean isInTime = decided.compareAndSet(false, true);
+            try {
+                lease.release();
+            } finally {
+                if (isInTime) {
+                    completion.run();
+                }
+            }
+        });
+        LockClock.Scheduled timeout = workers.after(answerWithin, () -> {
+            if (decided.compareAndSet(false, true)) {
+                completion.run();
+            }
+        });
+        CompletableFuture<T> unused = result.whenComplete((value, failure) -> timeout.cancel());
+    }
+
+    private void end(LeaseHandle lease, T value, Optional<Throwable> failure) {
         Optional<Throwable> cause = failure.map(AsyncCall::withoutWrapper);
         try {
-            lease.close();
-        } catch (RuntimeException | Error lost) {
+            lease.throwIfLost();
+        } catch (LeaseLostException lost) {
             cause.ifPresent(thrown -> thrown.addSuppressed(lost));
             cause = cause.or(() -> Optional.of(lost));
         }

@@ -81,7 +81,7 @@ public final class Engine {
     /** Sends one acquire request. Returns empty if another owner holds the lock. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         options.checkTogether(engineSettings);
-        return askOnce(name, options) instanceof AttemptResult.Acquired acquired
+        return askOnce(name, options, answerWithin) instanceof AttemptResult.Acquired acquired
                 ? Optional.of(acquired.lease())
                 : Optional.empty();
     }
@@ -102,7 +102,7 @@ public final class Engine {
         Checks.notNegative("a wait", wait);
         options.checkTogether(engineSettings);
         if (wait.isZero()) {
-            return acquireOrTimeOut(name, options);
+            return acquireOrTimeOut(name, options, answerWithin);
         }
         LockClock.Pause pause = clock.newPause();
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(pause::wake);
@@ -134,7 +134,7 @@ public final class Engine {
                 name,
                 options,
                 wait,
-                () -> acquireOrTimeOut(name, options));
+                timeLimit -> acquireOrTimeOut(name, options, timeLimit));
     }
 
     /** Runs a body when the lock is acquired, and releases the lock when its stage has completed. */
@@ -214,8 +214,9 @@ public final class Engine {
     }
 
     /** Acquires with a wait of zero, which skips the queue. */
-    private LeaseHandle acquireOrTimeOut(LockName name, LockOptions options) throws InterruptedException {
-        AttemptResult result = askOnce(name, options);
+    private LeaseHandle acquireOrTimeOut(LockName name, LockOptions options, Duration timeLimit)
+            throws InterruptedException {
+        AttemptResult result = askOnce(name, options, timeLimit);
         if (result instanceof AttemptResult.Acquired acquired) {
             return acquired.lease();
         }
@@ -224,14 +225,14 @@ public final class Engine {
                 name.value(), Duration.ZERO, ((AttemptResult.Contended) result).freeIn(), Optional.empty());
     }
 
-    private AttemptResult askOnce(LockName name, LockOptions options) throws InterruptedException {
+    private AttemptResult askOnce(LockName name, LockOptions options, Duration timeLimit) throws InterruptedException {
         // Closing the manager need not end this call, because its only request has a time limit.
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
         managerLifecycle.callStarted(runningCall);
         try {
             long startNanos = clock.nanoTime();
             AttemptContext attemptContext = new AttemptContext(startNanos, WokenBy.FIRST_ASK, HandoverSeries.NONE);
-            AttemptResult result = acquireAttempt.send(name, options, answerWithin, attemptContext);
+            AttemptResult result = acquireAttempt.send(name, options, timeLimit, attemptContext);
             if (result instanceof AttemptResult.Failed failed) {
                 eventPublisher.failed(name, failed.failure().outcome(), clock.nanoTime() - startNanos);
                 throw failed.failure();

@@ -15,7 +15,8 @@ public non-sealed interface ReleaseSignals extends BackendFeature {
     /**
      * Subscribes to the releases of one lock. Returns when the store has confirmed the subscription, and signals each
      * later release. A client that received a signal asks for the lock, and need not receive further signals before
-     * that request.
+     * that request. The
+     * manager calls this method in the background and polls in the meantime, so it must not delay other requests.
      *
      * @param name the name of the lock
      * @param listener called on a thread of the backend; must return quickly and not throw

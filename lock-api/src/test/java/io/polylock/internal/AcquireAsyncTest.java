@@ -225,6 +225,29 @@ class AcquireAsyncTest {
     }
 
     @Test
+    void waitsOfZeroEndWithinOneTimeLimitHoweverManyThereAre() {
+        engineFixture.backend.onAcquire(step -> {
+            engineFixture.blockFor(Duration.ofMillis(1_500));
+            throw ScriptedBackend.noAnswer();
+        });
+        for (int i = 0; i < 16; i++) { // two for each thread that sends requests
+            CompletableFuture<Lease> unused =
+                    engineFixture.manager.lock("other " + i).acquireAsync(Duration.ZERO);
+        }
+        CompletableFuture<Lease> last = async(Duration.ZERO);
+
+        engineFixture.clock.advance(EngineFixture.TIMEOUT);
+
+        failsWith(last, LockBackendException.class);
+        engineFixture.clock.advance(MINUTE);
+        assertThat(engineFixture.backend.acquires).hasSize(16);
+        assertThat(ScriptedBackend.last(engineFixture.backend.acquires)
+                        .request()
+                        .answerWithin())
+                .isEqualTo(Duration.ofMillis(500));
+    }
+
+    @Test
     void cancellingAFutureEndsItsWait() {
         var holder = engineFixture.acquireByOtherClient(HOUR);
         CompletableFuture<Lease> future = async(HOUR);

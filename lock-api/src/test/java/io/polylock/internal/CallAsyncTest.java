@@ -15,6 +15,7 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +26,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -256,7 +258,7 @@ class CallAsyncTest {
         settle();
         work.complete("done");
         engineFixture.close();
-        assertThat(failureOf(result)).isInstanceOf(LeaseLostException.class);
+        assertThat(result).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("done");
     }
 
     @Test
@@ -301,5 +303,26 @@ class CallAsyncTest {
         work.complete("done");
         settle();
         assertThat(engineFixture.holder()).isEmpty();
+    }
+
+    @Test
+    void resultsDoNotWaitForTheReleasesOfOtherCalls() {
+        CompletableFuture<String> work = new CompletableFuture<>();
+        List<CompletableFuture<String>> results = IntStream.range(0, 100)
+                .mapToObj(i -> engineFixture.manager.lock("lock " + i).callAsync(Duration.ZERO, lease -> work))
+                .toList();
+        engineFixture.clock.advance(Duration.ZERO);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(EngineFixture.TIMEOUT);
+            return step.get();
+        });
+
+        work.complete("done");
+        engineFixture.clock.advance(EngineFixture.TIMEOUT.multipliedBy(2));
+
+        assertThat(results).allSatisfy(result -> assertThat(result).isCompletedWithValue("done"));
+        engineFixture.clock.advance(EngineFixture.TTL);
+        assertThat(engineFixture.backend.releases).hasSize(100);
+        assertThat(engineFixture.backend.renewals).isEmpty();
     }
 }

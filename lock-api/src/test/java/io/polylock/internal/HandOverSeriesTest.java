@@ -3,6 +3,7 @@ package io.polylock.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests of the limit for consecutive hand-overs within one manager. After such a series the manager pauses: it sends no request for the
@@ -139,6 +141,38 @@ class HandOverSeriesTest {
             callers.stop();
             assertThat(callers.pauses(EngineSettings.DEFAULTS.handovers().pause()))
                     .isBetween(callers.grants() / 17 - 1L, callers.grants() / 17 + 1L);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30, 200, 2_000})
+    void managersWithoutReleaseSignalsTakeTurns(int holdMillis) throws Exception {
+        try (EngineFixture busy = EngineFixture.withoutFeature(ReleaseSignals.class);
+                LockManager other = LockManager.of(
+                        new ScriptedBackend(MemoryLockBackend.of(busy.store), busy.clock, Set.of(ReleaseSignals.class)),
+                        ManagerOptions.DEFAULTS.withClock(busy.clock))) {
+            Duration hold = Duration.ofMillis(holdMillis);
+            Callers callers = new Callers(busy, 4, MINUTE, hold);
+            int turns = 20;
+            for (int turn = 0; turn < turns; turn++) {
+                busy.clock.advance(hold);
+                busy.run(() -> other.lock(EngineFixture.NAME).call(Duration.ofDays(1), Lease::isHeld));
+            }
+            callers.stop();
+
+            // each series begins with an acquire request
+            assertThat(busy.backend.acquires).as("series of the busy manager").hasSizeLessThan(8 * turns);
+        }
+    }
+
+    @Test
+    void aShortWaitDoesNotTimeOutDuringAPauseWithoutReleaseSignals() throws Exception {
+        try (EngineFixture busy = EngineFixture.withoutFeature(ReleaseSignals.class)) {
+            Callers callers = new Callers(busy, 3, Duration.ofMillis(2_100), Duration.ofSeconds(1));
+            busy.clock.advance(Duration.ofSeconds(20));
+            callers.stop();
+
+            assertThat(callers.grants()).isGreaterThan(18);
         }
     }
 

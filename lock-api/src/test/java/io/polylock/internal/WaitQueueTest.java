@@ -356,4 +356,50 @@ class WaitQueueTest {
             assertThat(lease.release()).isNotNull();
         }
     }
+
+    @Test
+    void aSlowSubscriptionDelaysNoRequest() throws Exception {
+        engineFixture.backend.onWatch(listener -> engineFixture.blockFor(EngineFixture.TIMEOUT));
+        var holder = engineFixture.acquireByOtherClient(HOUR);
+        CompletableFuture<Lease> waiting = engineFixture.startWaiter(HOUR);
+
+        assertThat(engineFixture.otherClient.release(holder)).isEqualTo(Ownership.HELD);
+
+        assertThat(engineFixture.clock.join(waiting, Duration.ofMillis(13)).isHeld())
+                .isTrue();
+    }
+
+    @Test
+    void aRequestIsRepeatedIfTheSubscriptionWasConfirmedBeforeItsAnswer() throws Exception {
+        engineFixture.backend.onWatch(listener -> engineFixture.blockFor(Duration.ofMillis(20)));
+        var holder = engineFixture.acquireByOtherClient(HOUR);
+        engineFixture.backend.onAcquire(step -> {
+            var answer = step.get();
+            if (engineFixture.backend.acquires.size() == 2) {
+                assertThat(engineFixture.otherClient.release(holder)).isEqualTo(Ownership.HELD);
+                engineFixture.blockFor(Duration.ofMillis(20));
+            }
+            return answer;
+        });
+
+        assertThat(engineFixture
+                        .clock
+                        .join(engineFixture.startWaiter(HOUR), Duration.ofMillis(40))
+                        .isHeld())
+                .isTrue();
+    }
+
+    @Test
+    void aWaitThatIsShorterThanARoundTripSaysSo() throws Exception {
+        Duration wait = Duration.ofMillis(1);
+        engineFixture.backend.onAcquire(step -> {
+            engineFixture.blockFor(wait);
+            throw ScriptedBackend.noAnswer();
+        });
+
+        assertThat(engineFixture.failureOf(() -> engineFixture.lock.acquire(wait)))
+                .hasMessageContainingAll("PT0.001S", "shorter than a round trip", "tryAcquire()", "no answer")
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
+    }
 }

@@ -42,7 +42,8 @@ public record EngineSettings(
      * @param max the number of hand-overs in a series
      * @param maxTime the time between the first and the last one
      * @param pause the time for which the manager then leaves the lock to others
-     * @param pauseForNotifiedManager the same if the store has notified another manager
+     * @param pauseForNotifiedManager the same if the store has notified another manager, and the longest pause without
+     *     release signals
      * @param shortPausePeriod the time without long pauses after a notified manager did not ask for the lock
      */
     public record Handovers(
@@ -64,8 +65,9 @@ public record EngineSettings(
      * @param asyncRequests for the requests of asynchronous calls
      * @param singleRenewals for renewals of one lease, for each magnitude of their time limit
      * @param batchRenewals for renewals of several leases, for each magnitude of their time limit
+     * @param subscriptions for subscriptions to release signals
      */
-    public record Threads(int callbacks, int asyncRequests, int singleRenewals, int batchRenewals) {}
+    public record Threads(int callbacks, int asyncRequests, int singleRenewals, int batchRenewals, int subscriptions) {}
 
     public static final EngineSettings DEFAULTS = new EngineSettings(
             new Drift(10, Duration.ofMillis(2)),
@@ -74,7 +76,7 @@ public record EngineSettings(
             new Handovers(
                     16, Duration.ofMillis(50), Duration.ofMillis(5), Duration.ofMillis(500), Duration.ofSeconds(15)),
             new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024),
-            new Threads(2, 8, 4, 2));
+            new Threads(2, 8, 4, 2, 4));
 
     /** The drift for a TTL in nanoseconds, rounded up. */
     public long driftNanos(Duration ttl) {

@@ -17,8 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
  *   <li>The first request is due at once. So is the next one after a release signal, and after a release by this
  *       manager.
  *   <li>While another manager holds the lock, a request is due after a poll interval, or at the end of the holder's TTL
- *       if that is earlier. The interval doubles up to a limit. Once the store sends release signals, it is the longer
- *       interval of safety polls.
+ *       if that is earlier. {@link PollInterval} adapts the interval. Once the store sends release signals, it is the
+ *       longer interval of safety polls.
  *   <li>While this manager holds the lock, only safety polls are due, because the end of its lease needs no request to
  *       be noticed.
  *   <li>After a series of hand-overs, the next request is due after a pause, so that other managers can acquire the
@@ -33,11 +33,16 @@ final class HeadSchedule {
     private static final long NOTIFIED_MANAGER_DEAD_NANOS =
             Duration.ofMillis(50).toNanos();
 
+    /** Without release signals, a series of hand-overs lasts this many times longer than the pause after it. */
+    private static final int SERIES_PER_PAUSE = 5;
+
     private enum Signals {
         /** The store has no release signals or refuses the subscription. */
         UNAVAILABLE,
         /** There is no subscription, and none was needed so far. */
         UNUSED,
+        /** The last subscription failed. */
+        FAILED,
         /** The lock is contended, so the first waiter subscribes before it pauses. */
         NEEDED,
         /** The request to subscribe is in flight. */
@@ -48,15 +53,16 @@ final class HeadSchedule {
 
     private final EngineSettings engineSettings;
     private final EngineSettings.Polling polling;
+    private final PollInterval pollInterval;
     private long nextRequest;
     private WokenBy reason = WokenBy.FIRST_ASK;
-    private Duration pollInterval;
+    private long requestStart;
     private Signals signals = Signals.UNUSED;
     private boolean heldByOtherManager;
     private boolean answerOutdated;
     private HandoverSeries handoverSeries = HandoverSeries.NONE;
 
-    private boolean awaitsNotifiedManager;
+    private boolean awaitsOtherManager;
     private long pauseStart;
     private long shortPausesUntil;
 
@@ -64,7 +70,7 @@ final class HeadSchedule {
         this.engineSettings = engineSettings;
         this.polling = engineSettings.polling();
         this.nextRequest = now;
-        this.pollInterval = polling.first();
+        this.pollInterval = new PollInterval(polling);
         this.pauseStart = now;
         this.shortPausesUntil = now;
     }
@@ -74,7 +80,8 @@ final class HeadSchedule {
     }
 
     /** Starts a request. */
-    AttemptContext startRequest(long waitStartNanos) {
+    AttemptContext startRequest(long waitStartNanos, long now) {
+        requestStart = now;
         answerOutdated = false;
         return new AttemptContext(waitStartNanos, reason, handoverSeries);
     }
@@ -97,9 +104,9 @@ final class HeadSchedule {
         return signals == Signals.CONFIRMED;
     }
 
-    /** Returns whether the lock is left to another manager that the store has notified. */
-    boolean awaitsNotifiedManager() {
-        return awaitsNotifiedManager;
+    /** Returns whether the lock is left to other managers for so long that a wait may end in the meantime. */
+    boolean awaitsOtherManager() {
+        return awaitsOtherManager;
     }
 
     boolean isHeldByOtherManager() {
@@ -107,11 +114,12 @@ final class HeadSchedule {
     }
 
     void contended(Optional<Duration> holderTtl, long now) {
-        awaitsNotifiedManager = false;
+        awaitsOtherManager = false;
         heldByOtherManager = true;
         handoverSeries = HandoverSeries.NONE;
-        subscribeIfUnused();
-        long pause = withJitter(hasSignals() ? polling.safety() : nextPollInterval());
+        subscribeIfNeeded();
+        holderTtl.ifPresent(ttl -> pollInterval.holderSeen(ttl, requestStart, now));
+        long pause = withJitter(hasSignals() ? polling.safety() : pollInterval.next());
         long ttl = holderTtl.map(Checks::saturatedNanos).orElse(Long.MAX_VALUE);
         // A TTL of zero says nothing, because the store would have granted the lock.
         if (ttl > 0 && ttl < pause) {
@@ -123,8 +131,8 @@ final class HeadSchedule {
     }
 
     void failed(long now) {
-        awaitsNotifiedManager = false;
-        requestAt(now + withJitter(nextPollInterval()), WokenBy.POLL);
+        awaitsOtherManager = false;
+        requestAt(now + withJitter(pollInterval.next()), WokenBy.POLL);
         repeatIfOutdated(now);
     }
 
@@ -137,13 +145,13 @@ final class HeadSchedule {
 
     /** A lease of this manager holds the lock. */
     void heldByThisManager(long now) {
-        if (awaitsNotifiedManager && now - pauseStart >= NOTIFIED_MANAGER_DEAD_NANOS) {
+        if (awaitsOtherManager && now - pauseStart >= NOTIFIED_MANAGER_DEAD_NANOS) {
             shortPausesUntil =
                     now + engineSettings.handovers().shortPausePeriod().toNanos();
         }
-        awaitsNotifiedManager = false;
+        awaitsOtherManager = false;
         heldByOtherManager = false;
-        pollInterval = polling.first();
+        pollInterval.reset();
         requestAt(now + withJitter(polling.safety()), WokenBy.POLL);
     }
 
@@ -153,7 +161,7 @@ final class HeadSchedule {
      * @param ended the series of hand-overs that the lease belonged to
      */
     void leaseEnded(HandoverSeries ended, Optional<ReleaseOutcome> outcome, long now) {
-        awaitsNotifiedManager = false;
+        awaitsOtherManager = false;
         if (ended.mayContinue(now, engineSettings)) {
             handoverSeries = ended.next(now);
             answerOutdated = true;
@@ -161,35 +169,45 @@ final class HeadSchedule {
             return;
         }
         handoverSeries = HandoverSeries.NONE;
-        subscribeIfUnused();
         if (reason == WokenBy.SIGNAL) {
             // The store signalled the release to this manager, so no other manager waits.
             requestAt(now, WokenBy.SIGNAL);
-        } else {
+        } else if (hasSignals() || signals == Signals.UNUSED) {
             pauseForOtherManagers(outcome, now);
+        } else {
+            pauseForPollingManagers(ended, now);
         }
+        subscribeIfNeeded();
     }
 
     /**
      * Leaves the lock to other managers. The pause is long if the store has notified one of them, and short if notified
-     * managers did not ask recently. One constant pause would be simpler, but with 50 ms these tests of
-     * {@code HandOverTest} fail: {@code aManagerWaitsForTheOneThatTheStoreHasWoken},
-     * {@code aManagerWaitsLongOnlyOnceForOneThatDoesNotCome}, {@code aManagerThatIsAloneDoesNotSitOut} and
-     * {@code aShortWaitEndsWithARequestWhileAnotherManagerIsExpected}.
+     * managers did not ask recently. A constant pause would either starve a slow manager or slow down one that is alone.
      */
     private void pauseForOtherManagers(Optional<ReleaseOutcome> outcome, long now) {
         boolean storeHasNotified = hasSignals() && outcome.equals(Optional.of(ReleaseOutcome.RELEASED));
-        awaitsNotifiedManager = storeHasNotified && shortPausesUntil - now <= 0;
+        awaitsOtherManager = storeHasNotified && shortPausesUntil - now <= 0;
         pauseStart = now;
-        Duration pause = awaitsNotifiedManager
+        Duration pause = awaitsOtherManager
                 ? engineSettings.handovers().pauseForNotifiedManager()
                 : engineSettings.handovers().pause();
         requestAt(now + pause.toNanos(), WokenBy.LOCAL_RELEASE);
     }
 
+    /** Leaves the lock to managers that poll. They poll less often if leases last longer, so the pause grows with the series. */
+    private void pauseForPollingManagers(HandoverSeries ended, long now) {
+        EngineSettings.Handovers handovers = engineSettings.handovers();
+        long pause = Math.min(
+                (now - ended.startNanos()) / SERIES_PER_PAUSE,
+                handovers.pauseForNotifiedManager().toNanos());
+        awaitsOtherManager = true;
+        pauseStart = now;
+        requestAt(now + Math.max(pause, handovers.pause().toNanos()), WokenBy.LOCAL_RELEASE);
+    }
+
     /** The store signalled a release. */
     void signalled(long now) {
-        awaitsNotifiedManager = false;
+        awaitsOtherManager = false;
         answerOutdated = true;
         requestAt(now, WokenBy.SIGNAL);
     }
@@ -209,6 +227,7 @@ final class HeadSchedule {
      */
     void subscribed(long now) {
         signals = Signals.CONFIRMED;
+        answerOutdated = true;
         if (heldByOtherManager) {
             requestAt(now, reason);
         }
@@ -216,15 +235,15 @@ final class HeadSchedule {
 
     /** The subscription failed. The next contended answer starts another one. */
     void subscriptionFailed() {
-        signals = Signals.UNUSED;
+        signals = Signals.FAILED;
     }
 
     void signalsUnavailable() {
         signals = Signals.UNAVAILABLE;
     }
 
-    private void subscribeIfUnused() {
-        if (signals == Signals.UNUSED) {
+    private void subscribeIfNeeded() {
+        if (signals == Signals.UNUSED || signals == Signals.FAILED) {
             signals = Signals.NEEDED;
         }
     }
@@ -232,13 +251,6 @@ final class HeadSchedule {
     private void requestAt(long time, WokenBy why) {
         nextRequest = time;
         reason = why;
-    }
-
-    private Duration nextPollInterval() {
-        Duration interval = pollInterval;
-        Duration doubled = interval.multipliedBy(2);
-        pollInterval = doubled.compareTo(polling.max()) < 0 ? doubled : polling.max();
-        return interval;
     }
 
     private long withJitter(Duration pause) {

@@ -68,6 +68,15 @@ final class TimeoutReason {
 
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
     RuntimeException exception(LockName name, Duration waited) {
+        if (!seenHeld && failure.isPresent() && failureCutShort) {
+            return new LockBackendException(
+                    failure.get().outcome(),
+                    "lock '" + name + "': the wait ended after " + waited
+                            + ", which was shorter than a round trip to the store; wait longer, or use tryAcquire(), "
+                            + "whose request has the full time limit ("
+                            + failure.get().getMessage() + ")",
+                    failure.get());
+        }
         if (!seenHeld || (failure.isPresent() && !failureCutShort)) {
             return failure.orElseGet(() -> new LockBackendException(
                     Outcome.NOT_APPLIED,

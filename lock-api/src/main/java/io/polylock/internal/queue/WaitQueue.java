@@ -68,7 +68,7 @@ final class WaitQueue {
         if (isDue && (remaining > 0 || !waiter.hasAsked)) {
             waiter.hasAsked = true;
             asking = Optional.of(waiter);
-            return new WaitStep.Ask(headSchedule.startRequest(waiter.startNanos()));
+            return new WaitStep.Ask(headSchedule.startRequest(waiter.startNanos(), now));
         }
         if (remaining <= 0) {
             return new WaitStep.TimeOut();
@@ -81,7 +81,7 @@ final class WaitQueue {
             return new WaitStep.Subscribe(id);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
-        boolean isHeldElsewhere = headSchedule.isHeldByOtherManager() || headSchedule.awaitsNotifiedManager();
+        boolean isHeldElsewhere = headSchedule.isHeldByOtherManager() || headSchedule.awaitsOtherManager();
         if (untilNextRequest < remaining || !isHeldElsewhere || waiter.finalCheckDone) {
             return new WaitStep.Pause(Math.min(untilNextRequest, remaining));
         }
@@ -94,7 +94,7 @@ final class WaitQueue {
      * signal, and finds out who holds it.
      */
     private WaitStep finalCheck(Waiter waiter, long now) {
-        if (headSchedule.awaitsNotifiedManager()) {
+        if (headSchedule.awaitsOtherManager()) {
             headSchedule.requestNow(now);
             return nextStep(waiter, now);
         }

@@ -214,6 +214,11 @@ public final class WaitQueues {
         });
     }
 
+    /** Returns whether a queue still has waiters. */
+    public synchronized boolean exists(LockName name, long queueId) {
+        return queue(name, queueId).isPresent();
+    }
+
     /** Reports a confirmed subscription. Closes it if its queue does not exist any more. */
     public void subscribed(LockName name, long queueId, Subscription subscription) {
         if (!updateAndWakeFirst(name, queueId, queue -> queue.subscribed(subscription, now()))) {

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.queue;
+
+import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.EngineSettings;
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/**
+ * The time between two requests for a lock without release signals. It doubles while the same lease holds the lock. It
+ * shrinks when the end of the holder's TTL moves, because a lock that changes its holder often is free only for moments.
+ * {@link WaitQueues} guards it.
+ */
+final class PollInterval {
+
+    /** Stores round a remaining TTL to milliseconds. */
+    private static final long ROUNDING_NANOS = Duration.ofMillis(2).toNanos();
+
+    /** Together with the doubling, this leads to about four requests during each lease. */
+    private static final int DIVISOR = 16;
+
+    private final EngineSettings.Polling polling;
+    private Duration interval;
+    private OptionalLong latestExpiry = OptionalLong.empty();
+
+    PollInterval(EngineSettings.Polling polling) {
+        this.polling = polling;
+        this.interval = polling.first();
+    }
+
+    Duration next() {
+        Duration current = interval;
+        Duration doubled = current.multipliedBy(2);
+        interval = doubled.compareTo(polling.max()) < 0 ? doubled : polling.max();
+        return current;
+    }
+
+    /** The store reported this remaining TTL at some time between the request and its answer. */
+    void holderSeen(Duration ttl, long sentNanos, long answeredNanos) {
+        long ttlNanos = Checks.saturatedNanos(ttl);
+        if (ttlNanos == 0 || ttlNanos == Long.MAX_VALUE) {
+            return; // These values stay the same while time passes.
+        }
+        if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > ROUNDING_NANOS) {
+            Duration shorter = interval.dividedBy(DIVISOR);
+            interval = shorter.compareTo(polling.first()) > 0 ? shorter : polling.first();
+        }
+        latestExpiry = OptionalLong.of(answeredNanos + ttlNanos);
+    }
+
+    void reset() {
+        interval = polling.first();
+        latestExpiry = OptionalLong.empty();
+    }
+}
