@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.micrometer;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
@@ -10,8 +11,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Reports the events of lock managers to a Micrometer registry, as five meters: {@code polylock.acquire},
- * {@code polylock.hold}, {@code polylock.hold.active}, {@code polylock.lost} and {@code polylock.renewal.age}.
+ * Reports the events of lock managers to a Micrometer registry, as six meters: {@code polylock.acquire},
+ * {@code polylock.hold}, {@code polylock.hold.active}, {@code polylock.lost}, {@code polylock.renewal.age} and
+ * {@code polylock.errors}.
  *
  * <pre>{@code
  * LockListener metrics = new PolylockMetrics(registry);
@@ -27,6 +29,8 @@ public final class PolylockMetrics implements LockListener {
     private static final String OTHER = "other";
 
     private final MeterRegistry registry;
+    private final Counter failedCalls;
+    private final Counter lostLeases;
     private final Map<String, LockMeters> metersByGroup = new HashMap<>();
 
     /**
@@ -36,6 +40,16 @@ public final class PolylockMetrics implements LockListener {
      */
     public PolylockMetrics(MeterRegistry registry) {
         this.registry = Objects.requireNonNull(registry, "registry");
+        this.failedCalls = errors(registry, "failed");
+        this.lostLeases = errors(registry, "lost");
+    }
+
+    /** Has no tag for the lock, so that it exists before the first error: an alert sees no increase in a new series. */
+    private static Counter errors(MeterRegistry registry, String type) {
+        return Counter.builder("polylock.errors")
+                .description("Failed calls and lost leases of all locks")
+                .tag("type", type)
+                .register(registry);
     }
 
     @Override
@@ -54,6 +68,7 @@ public final class PolylockMetrics implements LockListener {
 
     @Override
     public void failed(LockEvent.Failed event) {
+        failedCalls.increment();
         metersOf(event).acquire(AcquireOutcome.FAILED).record(event.waited());
     }
 
@@ -67,6 +82,7 @@ public final class PolylockMetrics implements LockListener {
     @Override
     public void lost(LockEvent.Lost event) {
         LockMeters meters = metersOf(event);
+        lostLeases.increment();
         meters.lost(event.cause()).increment();
         meters.held().end(event.leaseId());
     }

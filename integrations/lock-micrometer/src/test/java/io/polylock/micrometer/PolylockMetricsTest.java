@@ -20,11 +20,13 @@ import io.polylock.LockEvent.WokenBy;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PolylockMetricsTest {
@@ -99,6 +101,19 @@ class PolylockMetricsTest {
     }
 
     @Test
+    void theErrorsAreZeroBeforeTheFirstUseOfALock() {
+        Counter failed = registry.get("polylock.errors").tag("type", "failed").counter();
+        Counter lost = registry.get("polylock.errors").tag("type", "lost").counter();
+        assertThat(List.of(failed.count(), lost.count())).containsExactly(0.0, 0.0);
+
+        metrics.failed(new Failed("orders/1", LockBackendException.Outcome.UNKNOWN, SECOND));
+        assertThat(List.of(failed.count(), lost.count())).containsExactly(1.0, 0.0);
+
+        metrics.lost(new Lost("jobs/1", LossCause.EXPIRED, SECOND, 1));
+        assertThat(List.of(failed.count(), lost.count())).containsExactly(1.0, 1.0);
+    }
+
+    @Test
     void aLeaseCountsUntilItsLossOrRelease() {
         metrics.acquired(acquired("orders/1", 1));
         metrics.acquired(acquired("orders/2", 2));
@@ -144,7 +159,7 @@ class PolylockMetricsTest {
 
         Set<String> values = registry.getMeters().stream()
                 .map(Meter::getId)
-                .map(id -> String.valueOf(id.getTag("lock")))
+                .flatMap(id -> Stream.ofNullable(id.getTag("lock")))
                 .collect(Collectors.toSet());
         assertThat(values).hasSize(101).contains("lock-0", "lock-99", "other");
         assertThat(leases("other")).isEqualTo(9_900);
