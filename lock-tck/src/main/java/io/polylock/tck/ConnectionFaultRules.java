@@ -315,7 +315,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
         Queue queue = new Queue(environment().faultyBackend(connection.backend()));
         OtherHolder holder = queue.acquireByOtherClient();
         WorkerThread<Lease> waiter = queue.join(LONG_WAIT);
-        queue.awaitSubscription(0);
+        queue.awaitSubscription();
         time().elapse(Duration.ofMillis(400)); // a quorum confirms a subscription before all of its nodes have one
 
         connection.cut();
@@ -403,6 +403,20 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
 
         time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
                 .isFree(other, name));
+    }
+
+    @Test
+    @UsesFaults
+    @DisplayName(
+            "WAY-14 MUST NOT fail a request because the store closed the connections of a client that has been idle for more than a second")
+    void way14_connectionsThatWereClosedWhileIdleFailNoRequest() {
+        Way connection = environment().faultyConnection();
+        sendAtTheSameTime(3, connection.backend());
+
+        connection.cut();
+        time().elapse(Duration.ofMillis(1_200));
+
+        sendAtTheSameTime(3, connection.backend());
     }
 
     /** A client that sends releases by an exhausted pool and all other requests by another client. */

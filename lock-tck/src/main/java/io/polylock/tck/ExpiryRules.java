@@ -71,6 +71,9 @@ abstract class ExpiryRules extends RuleGroup {
                         "the remaining TTL of a lock of 365 days is " + left));
         assertHeld(backend.release(longest));
 
+        // a store may write a round number with an exponent, and then refuse it as a TTL
+        assertHeld(backend.release(acquire(backend, longest.name().value(), Duration.ofMillis(100_000_000))));
+
         String shortest = freeLock(backend);
         acquire(backend, shortest, Duration.ofMillis(10));
         time().elapse(GRACE);

@@ -83,6 +83,9 @@ final class FaultyBackend implements LockBackend {
     /** Whether an inspection has used up its time limit. */
     volatile boolean inspectionTimedOut;
 
+    /** The number of acquire requests before the last subscription was confirmed. */
+    volatile int acquiresBeforeSubscription;
+
     // the fault of each kind of request; a rule may change it at any time
     volatile Fault onAcquire = Fault.NONE;
     volatile Fault onRenew = Fault.NONE;
@@ -257,6 +260,7 @@ final class FaultyBackend implements LockBackend {
                         real.close();
                     }
                 };
+                acquiresBeforeSubscription = acquires.get();
                 subscriptions.add(counted);
                 return counted;
             }

@@ -18,6 +18,8 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -361,6 +363,30 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         }
         assertRefused(() -> backend.renew(request), "a renewal with a wrong password");
         assertRefused(() -> backend.release(request), "a release with a wrong password");
+    }
+
+    @Test
+    @BreaksStore
+    @DisplayName(
+            "FLT-15 MUST keep the time limit of each request while the store hangs, however many requests a client sends at the same time")
+    void flt15_manyRequestsKeepTheirTimeLimits() {
+        LockBackend backend = environment().backend();
+        assertTrue(environment().isFree(backend, environment().newLockName()));
+        Duration bound = TestTime.SHORT_WAIT;
+        List<WorkerThread<Outcome>> callers = new ArrayList<>();
+
+        environment().faults().pause();
+        try {
+            for (int i = 0; i < 64; i++) {
+                LockRequest request = environment()
+                        .request(environment().newLockName(), TestTime.LONG_TTL)
+                        .withAnswerWithin(bound);
+                callers.add(threads().start(() -> unanswered(bound, () -> backend.tryAcquire(request))));
+            }
+            callers.forEach(caller -> threads().join(caller, TestTime.TIMEOUT));
+        } finally {
+            environment().faults().resume();
+        }
     }
 
     private static void assertRefused(Executable request, String what) {

@@ -67,7 +67,7 @@ abstract class WaitRules extends WaitingRuleGroup {
             Queue queue = queueWithSignals();
             OtherHolder holder = queue.acquireByOtherClient();
             WorkerThread<Lease> waiter = threads().start(() -> queue.lock.acquire(LONG_WAIT));
-            queue.awaitSubscription(0);
+            queue.awaitSubscription();
 
             holder.release();
 
@@ -223,11 +223,16 @@ abstract class WaitRules extends WaitingRuleGroup {
             }));
         }
         time().eventually("all calls are in the queue", TestTime.TIMEOUT, () -> queue.listener.contended() == callers);
+        boolean hasSignals = queue.backend.feature(ReleaseSignals.class).isPresent();
+        if (hasSignals) {
+            queue.awaitSubscription();
+        }
         waitForPolls(queue.backend);
         int requests = queue.backend.acquireRequests();
         // requests with pauses that double up to 1 s, until the manager has a subscription
-        int most = queue.backend.feature(ReleaseSignals.class).isPresent() ? 6 : 16;
-        assertTrue(requests <= most, requests + " requests while the lock was held");
+        assertTrue(requests <= 16, requests + " requests while the lock was held");
+        int withSubscription = hasSignals ? requests - queue.backend.acquiresBeforeSubscription : 0;
+        assertTrue(withSubscription <= 5, withSubscription + " requests although the manager had a subscription");
 
         holder.release();
         waiters.forEach(waiter -> threads().join(waiter, TestTime.TIMEOUT));
@@ -368,8 +373,9 @@ abstract class WaitRules extends WaitingRuleGroup {
                 took.compareTo(wait) >= 0 && took.compareTo(wait.plus(TestTime.BEFORE_SAFETY_POLL)) < 0,
                 "a wait of " + wait + " took " + took);
         int requests = queue.backend.acquireRequests();
-        assertTrue(requests <= signals + 4, requests + " requests for " + signals + " false signals");
         time().assertInTime(signals > 0, "a wait ended before it had a subscription");
+        int withSubscription = requests - queue.backend.acquiresBeforeSubscription;
+        assertTrue(withSubscription <= signals + 3, withSubscription + " requests for " + signals + " false signals");
 
         queue.backend.sendFalseSignals();
         time().elapse(Duration.ofMillis(100));
@@ -380,7 +386,7 @@ abstract class WaitRules extends WaitingRuleGroup {
             signal.run();
         };
         WorkerThread<Lease> next = threads().start(() -> queue.lock.acquire(LONG_WAIT));
-        queue.awaitSubscription(requests);
+        queue.awaitSubscription();
         holder.release();
         threads().join(next, TestTime.BEFORE_SAFETY_POLL).close();
         assertTrue(
@@ -465,6 +471,34 @@ abstract class WaitRules extends WaitingRuleGroup {
             Duration took = time().since(start);
             assertTimedOut(queue.backend, threads().failure(future, TestTime.BEFORE_SAFETY_POLL));
             assertTrue(took.compareTo(wait) >= 0, "a wait of " + wait + " took " + took);
+        }
+    }
+
+    @Test
+    @DisplayName("WAI-16 MUST NOT delay a waiting call by a subscription that is slow or refused")
+    void wai16_aSubscriptionDelaysNoCall() {
+        AtomicBoolean over = new AtomicBoolean();
+        FaultyBackend.Fault hanging = new FaultyBackend.Fault() {
+            @Override
+            public <T> T around(Supplier<T> request) {
+                time().within(TestTime.TIMEOUT, over::get);
+                return FaultyBackend.Fault.UNREACHABLE.around(request);
+            }
+        };
+        try {
+            for (FaultyBackend.Fault fault : List.of(FaultyBackend.Fault.REFUSE, hanging)) {
+                Queue queue = queueWithSignals();
+                queue.backend.onSubscribe = fault;
+                OtherHolder holder = queue.acquireByOtherClient();
+                WorkerThread<Lease> waiter = queue.join(LONG_WAIT);
+                time().elapse(Duration.ofMillis(30));
+
+                holder.release();
+
+                threads().join(waiter, TestTime.BEFORE_SAFETY_POLL).close();
+            }
+        } finally {
+            over.set(true);
         }
     }
 }

@@ -90,16 +90,13 @@ abstract class WaitingRuleGroup extends RuleGroup {
             }
         }
 
-        /**
-         * Waits until the first call in the queue has a subscription and has sent the request that follows it.
-         *
-         * @param requests the number of acquire requests before the call began
-         */
-        void awaitSubscription(int requests) {
+        /** Waits until the first call in the queue has a subscription and has sent the request that follows it. */
+        void awaitSubscription() {
             time().eventually(
                             "the first call has a subscription and has asked again",
                             TestTime.TIMEOUT,
-                            () -> backend.subscriptions() == 1 && backend.acquires.get() >= requests + 2);
+                            () -> backend.subscriptions() == 1
+                                    && backend.acquires.get() > backend.acquiresBeforeSubscription);
             time().elapse(Duration.ofMillis(50));
         }
     }

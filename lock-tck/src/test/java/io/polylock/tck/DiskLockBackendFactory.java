@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
+import io.polylock.spi.LockRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
-/** Opens {@code disk:directory?defect=NAME}. Public for the service loader. */
+/** Opens {@code disk:directory?defect=NAME&stall=PT1S}. The stall delays the first grant. Public for the service loader. */
 public final class DiskLockBackendFactory implements LockBackendFactory {
 
-    static String url(Path directory, DiskDefect defect) {
-        return "disk:" + directory + "?defect=" + defect;
+    static String url(Path directory, DiskDefect defect, Duration stall) {
+        return "disk:" + directory + "?defect=" + defect + "&stall=" + stall;
     }
 
     @Override
@@ -22,6 +27,17 @@ public final class DiskLockBackendFactory implements LockBackendFactory {
     @Override
     public LockBackend open(BackendUrl url) {
         DiskDefect defect = DiskDefect.valueOf(url.options().getOrDefault("defect", "NONE"));
-        return new DiskLockBackend(Path.of(url.path()), defect);
+        AtomicLong stallNanos = new AtomicLong(
+                Duration.parse(url.options().getOrDefault("stall", "PT0S")).toNanos());
+        return new DelegatingBackend(new DiskLockBackend(Path.of(url.path()), defect)) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                Acquisition answer = super.tryAcquire(request);
+                if (answer instanceof Acquisition.Granted) {
+                    LockSupport.parkNanos(stallNanos.getAndSet(0));
+                }
+                return answer;
+            }
+        };
     }
 }

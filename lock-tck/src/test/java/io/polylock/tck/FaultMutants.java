@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
@@ -119,6 +120,29 @@ final class FaultMutants {
                         "WAY-7",
                         (backend, options, store) ->
                                 withoutRequestTimes(TestTime.TTL, withoutTimeLimit(backend), options)),
+                ofBackend("Y14", "does not check a connection that was idle", "WAY-14", (correct, store) -> {
+                    ((SimulatedClient) correct).connection.skipIdleChecks();
+                    return correct;
+                }),
+                ofBackend(
+                        "T15",
+                        "starts the time limit of a request when one of four connections is free",
+                        "FLT-15",
+                        (correct, store) -> new DelegatingBackend(correct) {
+                            private final Semaphore connections = new Semaphore(4);
+
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                while (!connections.tryAcquire()) {
+                                    store.pass(Duration.ofMillis(100));
+                                }
+                                try {
+                                    return super.tryAcquire(request);
+                                } finally {
+                                    connections.release();
+                                }
+                            }
+                        }),
                 ofBackend("F159", "continues to use a broken connection", "WAY-8", (correct, store) -> {
                     Set<LockBackend> broken = ConcurrentHashMap.newKeySet();
                     return new DelegatingBackend(correct) {

@@ -21,6 +21,9 @@ import java.util.function.Supplier;
  */
 final class SimulatedConnection {
 
+    /** A connection that was idle for this time is checked before its next request. */
+    private static final Duration CHECK_AFTER = Duration.ofSeconds(1);
+
     private enum Fault {
         NONE,
         CUT_REPLY,
@@ -38,6 +41,8 @@ final class SimulatedConnection {
     private Fault next = Fault.NONE;
     private boolean exhausted;
     private boolean idleBroken;
+    private long cutNanos;
+    private boolean checksIdleConnections = true;
     private int idle;
     private int leaked;
 
@@ -98,7 +103,8 @@ final class SimulatedConnection {
             store.pass(SimulatedRequest.STEP);
         }
         synchronized (this) {
-            boolean broken = idleBroken;
+            boolean isChecked = checksIdleConnections && store.clock.nanoTime() - cutNanos > CHECK_AFTER.toNanos();
+            boolean broken = idleBroken && !isChecked;
             idleBroken = false;
             if (broken || !store.isUp()) {
                 throw new LockBackendException(Outcome.NOT_APPLIED, "no connection to the store");
@@ -153,6 +159,10 @@ final class SimulatedConnection {
         leaked++;
     }
 
+    synchronized void skipIdleChecks() {
+        checksIdleConnections = false;
+    }
+
     private synchronized boolean isExhausted() {
         return exhausted;
     }
@@ -178,6 +188,7 @@ final class SimulatedConnection {
     void cut() {
         synchronized (this) {
             idleBroken = idle > 0;
+            cutNanos = store.clock.nanoTime();
             idle = 0;
         }
         inFlight.forEach(SimulatedRequest::breakConnection);

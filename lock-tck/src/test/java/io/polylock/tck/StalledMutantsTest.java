@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -64,6 +65,17 @@ class StalledMutantsTest {
 
         assertThat(runs).filteredOn(run -> run.verdict() != Verdict.SURVIVED).isEmpty();
         assertThat(runs).flatExtracting(MutantRun::repetitions).isNotEmpty();
+    }
+
+    /** Leaves out two defects that are not about safety, and one that another rule also finds with fewer processes. */
+    @Test
+    void mutantsOfProcessesAreKilledAlthoughEachProcessStalls() throws Exception {
+        Stream<Mutant> mutants = ProcessMutants.all().stream()
+                .filter(mutant -> !Set.of("P01", "P09", "P06").contains(mutant.id()));
+
+        List<MutantRun> runs = run(mutants, new Stall(2, Duration.ofMillis(70)));
+
+        assertThat(runs).filteredOn(run -> run.verdict() != Verdict.KILLED).isEmpty();
     }
 
     private static List<MutantRun> run(Stream<Mutant> mutants, Stall stall) throws Exception {

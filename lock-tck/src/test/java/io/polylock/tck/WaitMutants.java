@@ -89,6 +89,30 @@ final class WaitMutants {
                             @Override
                             void released(LockName name, Runnable waiter) {}
                         }),
+                betweenEngineAndBackend(
+                        "W16",
+                        "sends no request while it subscribes",
+                        "WAI-16",
+                        backend -> new SignalChangingBackend(backend) {
+                            private volatile boolean subscribing;
+
+                            @Override
+                            Subscription watch(LockName name, Supplier<Subscription> correct) {
+                                subscribing = true;
+                                try {
+                                    return correct.get();
+                                } finally {
+                                    subscribing = false;
+                                }
+                            }
+
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                return subscribing
+                                        ? new Acquisition.Contended(Optional.empty())
+                                        : super.tryAcquire(request);
+                            }
+                        }),
                 withSettings("M59", "sends no safety polls", "WAI-3", () -> WrongSettings.safetyPolls(LONG)),
                 betweenEngineAndBackend(
                         "F075",
