@@ -100,7 +100,7 @@
     <!-- -DskipTests leaves out the integration tests too -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- the tests of the tools run with -Pwide and -Pfull, or if they are selected by name -->
+    <!-- the tests of the tools are compiled and run with -Pwide and -Pfull, or if they are selected by name -->
     <skipToolTests>true</skipToolTests>
     <!-- what -Pwide runs: clusters and sentinels, TLS, rights and misconfigured servers, searches through many schedules, the kit on wrong backends, and applications in several processes -->
     <test.wide>topology | setup | search | mutants | applications</test.wide>

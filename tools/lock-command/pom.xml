@@ -18,7 +18,7 @@
 
   <properties>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <skipTests>${skipToolTests}</skipTests>
+    <maven.test.skip>${skipToolTests}</maven.test.skip>
     <groups/>
     <test.forks>1</test.forks>
     <!-- each test starts JVMs -->

@@ -18,7 +18,7 @@
 
   <properties>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <skipTests>${skipToolTests}</skipTests>
+    <maven.test.skip>${skipToolTests}</maven.test.skip>
     <groups/>
     <!-- many forks, because the tests mostly wait for servers, and other modules are built after this one -->
     <test.forks>4</test.forks>
