@@ -125,7 +125,7 @@ final class FaultMutants {
                     return correct;
                 }),
                 ofBackend(
-                        "T15",
+                        "Y15",
                         "starts the time limit of a request when one of four connections is free",
                         "FLT-15",
                         (correct, store) -> new DelegatingBackend(correct) {
