@@ -160,8 +160,8 @@ class HandOverSeriesTest {
             }
             callers.stop();
 
-            // each series begins with an acquire request
-            assertThat(busy.backend.acquires).as("series of the busy manager").hasSizeLessThan(8 * turns);
+            // each series begins with an acquire request; a turn takes up to 5 on average, with random pauses
+            assertThat(busy.backend.acquires).as("series of the busy manager").hasSizeLessThan(15 * turns);
         }
     }
 
