@@ -72,7 +72,7 @@ abstract class ExpiryRules extends RuleGroup {
         assertHeld(backend.release(longest));
 
         // a store may write a round number with an exponent, and then refuse it as a TTL
-        assertHeld(backend.release(acquire(backend, longest.name().value(), Duration.ofMillis(100_000_000))));
+        assertHeld(backend.release(acquire(backend, longest.name().value(), Duration.ofSeconds(100_000))));
 
         String shortest = freeLock(backend);
         acquire(backend, shortest, Duration.ofMillis(10));
