@@ -63,7 +63,8 @@ public final class LockTimeoutException extends LockException {
                 waited,
                 Optional.of(freeIn),
                 Optional.of(holderLabel),
-                Optional.of("this lock manager holds it itself, and locks are not reentrant"));
+                Optional.of(
+                        "this lock manager holds it itself, for another thread or for an earlier call of this one"));
     }
 
     private static String heldBy(String label) {

@@ -301,7 +301,7 @@ class BlockingAcquireTest {
         engineFixture.acquire();
         assertThat(engineFixture.failureOf(() -> engineFixture.lock.acquire(WAIT)))
                 .isInstanceOf(LockTimeoutException.class)
-                .hasMessageContaining("this lock manager holds it itself, and locks are not reentrant");
+                .hasMessageContaining("this lock manager holds it itself, for another thread or for an earlier call");
     }
 
     @Test

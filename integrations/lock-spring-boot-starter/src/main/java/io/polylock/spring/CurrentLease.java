@@ -18,13 +18,7 @@ public final class CurrentLease {
      * @throws IllegalStateException if there is none, or if the method holds several locks
      */
     public static Lease get() {
-        List<Lease> leases = ThreadLeases.ofInnermostCall();
-        if (leases.size() > 1) {
-            throw new IllegalStateException(
-                    "this @Locked method holds several locks: name one of them, as in CurrentLease.get(\""
-                            + leases.get(0).lockName() + "\")");
-        }
-        return leases.get(0);
+        return ThreadLeases.ofInnermostCall().only();
     }
 
     /**
@@ -34,11 +28,29 @@ public final class CurrentLease {
      * @throws IllegalStateException if there is no such method, or if it does not hold this lock
      */
     public static Lease get(String lockName) {
-        List<Lease> leases = ThreadLeases.ofInnermostCall();
-        return leases.stream()
-                .filter(lease -> lease.lockName().equals(lockName))
-                .findFirst()
-                .orElseThrow(() -> new IllegalStateException("this @Locked method does not hold lock '" + lockName
-                        + "', but " + leases.stream().map(Lease::lockName).toList()));
+        return ThreadLeases.ofInnermostCall().named(lockName);
+    }
+
+    /**
+     * Gives the current thread leases, for a unit test that calls a {@link Locked} method without Spring. A manager with the
+     * URL {@code memory:test} provides them.
+     *
+     * @param leases at least one
+     * @return the scope, which the same thread must close; that does not release the leases
+     * @throws IllegalArgumentException if there is no lease
+     */
+    public static Scope use(Lease... leases) {
+        if (leases.length == 0) {
+            throw new IllegalArgumentException("a @Locked method has at least one lease: pass one");
+        }
+        return ThreadLeases.current().enter(new CallLeases(List.of(leases)));
+    }
+
+    /** The time during which a thread has the leases of {@link #use}. */
+    public interface Scope extends AutoCloseable {
+
+        /** Gives the thread the leases that it had before. */
+        @Override
+        void close();
     }
 }

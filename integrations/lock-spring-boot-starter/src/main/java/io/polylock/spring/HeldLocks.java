@@ -3,110 +3,108 @@ package io.polylock.spring;
 
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
-import io.polylock.Leases;
 import io.polylock.LockManager;
 import io.polylock.LossCause;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.stream.Stream;
 
-/** The locks that one {@link Locked} call acquired. They are released after the call and after its asynchronous work. */
-final class HeldLocks implements AutoCloseable {
+/** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
+final class HeldLocks {
 
-    private final ThreadLeases thread;
+    private record Work(CompletableFuture<?> end, Collection<String> names) {}
+
     private final LockManager manager;
-    private final Leases leases;
+    private final List<Lease> leases;
+    private final Runnable release;
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
-    private final List<CompletableFuture<?>> work = new CopyOnWriteArrayList<>();
-    private final CompletableFuture<Void> released = new CompletableFuture<>();
-    private boolean reportsByFuture;
+    private final List<Work> work = new CopyOnWriteArrayList<>();
 
-    HeldLocks(ThreadLeases thread, LockManager manager, Leases leases) {
-        this.thread = thread;
+    /** @param release releases the leases, and throws if one of them was lost */
+    HeldLocks(LockManager manager, List<Lease> leases, Runnable release) {
         this.manager = manager;
         this.leases = leases;
+        this.release = release;
         // The actions must not refer to the leases, and so not to this object: the manager renews what is reachable.
         Map<String, LossCause> causes = losses;
-        for (Lease lease : leases.all()) {
+        for (Lease lease : leases) {
             String name = lease.lockName();
             lease.onLost(cause -> causes.put(name, cause));
         }
     }
 
+    /** Returns the names that none of the locks has, in the order in which they must be acquired. */
+    static SortedSet<String> missing(List<HeldLocks> locks, Collection<String> names) {
+        SortedSet<String> missing = new TreeSet<>(names);
+        locks.forEach(several -> several.leases.forEach(lease -> missing.remove(lease.lockName())));
+        return missing;
+    }
+
     List<Lease> leases() {
-        return leases.all();
+        return leases;
     }
 
     boolean includeAny(LockManager ofManager, Collection<String> names) {
-        return manager == ofManager && leases().stream().anyMatch(lease -> names.contains(lease.lockName()));
+        return manager == ofManager && leases.stream().anyMatch(lease -> names.contains(lease.lockName()));
     }
 
     void requireHeld() {
-        for (Lease lease : leases()) {
+        for (Lease lease : leases) {
             if (!lease.isHeld()) {
                 // The cause may arrive later than the end of the validity.
-                LossCause cause = losses.getOrDefault(lease.lockName(), LossCause.EXPIRED);
-                throw new LeaseLostException(lease.lockName(), cause);
+                throw new LeaseLostException(
+                        lease.lockName(), losses.getOrDefault(lease.lockName(), LossCause.EXPIRED));
             }
         }
     }
 
-    /** Keeps the locks until this work is complete. */
-    void keepFor(CompletableFuture<?> more) {
-        work.add(more);
+    /** Keeps the locks until this work, which needs the given names, is complete. */
+    void keepFor(CompletableFuture<?> more, Collection<String> names) {
+        work.removeIf(earlier -> earlier.end().isDone());
+        work.add(new Work(more, names));
     }
 
-    /**
-     * Returns the result of asynchronous work as a future that completes after the release. It fails if a lock was lost.
-     * Its cancellation cancels the work.
-     */
-    <T> CompletableFuture<T> afterRelease(CompletableFuture<T> result) {
-        reportsByFuture = true;
-        CompletableFuture<T> later = result.thenCombine(released, (value, done) -> value);
-        var unused = later.whenComplete((value, failure) -> {
-            if (later.isCancelled()) {
-                result.cancel(true);
-            }
-        });
-        return later;
+    /** Returns the running work that needs one of the names. */
+    Stream<CompletableFuture<?>> workOn(Collection<String> names) {
+        return work.stream()
+                .filter(each -> !Collections.disjoint(each.names(), names))
+                .map(Work::end);
     }
 
     /**
      * Releases the locks, or lets another thread release them when the asynchronous work is complete.
      *
-     * @throws LeaseLostException if a lock was lost before, unless the future of the call reports it
+     * @throws LeaseLostException if the locks were released now, and one of them was lost before
      */
-    @Override
-    public void close() {
-        thread.remove(this);
-        if (!reportsByFuture && work.stream().allMatch(CompletableFuture::isDone)) {
-            leases.close();
-            return;
-        }
-        // Asynchronous, because a release waits for the store, and must not block the thread that completes the work.
-        var unused = CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new))
-                .whenCompleteAsync((done, failure) -> closeLeases());
-    }
-
-    /** A loss is reported by the future of the call, if it returns one, and by the log of the manager. */
-    private void closeLeases() {
-        try {
-            leases.close();
-            released.complete(null);
-        } catch (RuntimeException e) {
-            released.completeExceptionally(e);
+    void release() {
+        if (work.stream().map(Work::end).allMatch(CompletableFuture::isDone)) {
+            release.run();
+        } else {
+            var unused = releaseAfterWork(ForkJoinPool.commonPool()); // The manager logs a loss.
         }
     }
 
-    /** Closes the locks after a transaction. An exception would have no effect on it any more. */
-    void closeAfterTransaction() {
-        try {
-            close();
-        } catch (LeaseLostException e) {
-            // The manager has logged the loss, and before a commit LostLockGuard has checked the locks.
-        }
+    /**
+     * Releases the locks when the asynchronous work is complete. The future fails if a lock was lost.
+     *
+     * @param executor waits for the store, which the thread that completes the work must not do
+     */
+    CompletableFuture<Void> releaseAfterWork(Executor executor) {
+        return endOf(work.stream().map(Work::end)).thenRunAsync(release, executor);
+    }
+
+    /** Completes normally when all work has ended in any way. */
+    static CompletableFuture<Void> endOf(Stream<CompletableFuture<?>> work) {
+        return CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null);
     }
 }

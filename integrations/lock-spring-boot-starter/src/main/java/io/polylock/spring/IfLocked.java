@@ -5,6 +5,6 @@ package io.polylock.spring;
 public enum IfLocked {
     /** The call throws {@link io.polylock.LockTimeoutException}, and the method does not run. */
     FAIL,
-    /** The call returns null, an empty Optional or a future of null, and the method does not run. */
+    /** The call returns null, an empty Optional, Mono or Flux, or a future of null, and the method does not run. */
     SKIP
 }

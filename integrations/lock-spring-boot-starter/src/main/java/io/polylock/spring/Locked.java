@@ -23,13 +23,14 @@ import java.lang.annotation.Target;
  * transaction is rolled back, and the call ends with {@link io.polylock.LeaseLostException}.
  *
  * <p>A call that needs a lock which an outer {@code @Locked} call of the same thread holds uses that lock. A method that
- * returns a {@link java.util.concurrent.CompletableFuture} keeps the lock until the future is complete.
+ * returns a {@link java.util.concurrent.CompletableFuture} keeps the lock until the future is complete. So does
+ * a {@code Mono}, a {@code Flux} or a Kotlin {@code suspend} function, which get their lease from {@link ReactiveLease}.
  *
  * <p>As for all annotations of Spring, a call from within the same object is not intercepted, so it does not lock.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.METHOD)
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 public @interface Locked {
 
     /** Returns the fixed part of the lock name. Without a {@link #key()}, it is the whole name. */
@@ -59,6 +60,15 @@ public @interface Locked {
      * shorter than the difference between the clocks of the machines, which would otherwise run once on each of them.
      */
     String minHold() default "";
+
+    /**
+     * Returns the time after which the lease is lost and no longer renewed, so that work that hangs does not keep its lock
+     * forever. By default there is no limit.
+     */
+    String maxHold() default "";
+
+    /** Returns when the lock is released if the caller has a transaction. */
+    ReleaseAfter releaseAfter() default ReleaseAfter.CALLER_TRANSACTION;
 
     /** Returns what the call does if another owner holds the lock until the end of the wait. */
     IfLocked ifLocked() default IfLocked.FAIL;

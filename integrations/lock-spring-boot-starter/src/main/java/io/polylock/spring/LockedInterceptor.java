@@ -1,96 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import io.polylock.Leases;
+import io.micrometer.observation.ObservationRegistry;
 import io.polylock.LockManager;
-import io.polylock.LockTimeoutException;
-import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
-/** Acquires the locks of a {@link Locked} call, runs it, and releases the locks after it or after its transaction. */
+/** Runs each {@link Locked} call in the way that suits its result. */
 final class LockedInterceptor implements MethodInterceptor {
 
-    private final LockedMethods methods;
-    // Providers, because Spring creates the interceptor before all other beans.
-    private final ObjectProvider<LockManager> managers;
-    private final ObjectProvider<TransactionEnd> transactionEnds;
+    private static final boolean HAS_REACTOR =
+            ClassUtils.isPresent("reactor.core.scheduler.Schedulers", LockedInterceptor.class.getClassLoader());
 
-    LockedInterceptor(
-            LockedMethods methods,
-            ObjectProvider<LockManager> managers,
-            ObjectProvider<TransactionEnd> transactionEnds) {
+    private final LockedMethods methods;
+    // Suppliers, because Spring creates the interceptor before all other beans.
+    private final SingletonSupplier<LockManager> manager;
+    private final SingletonSupplier<Transactions> transactions;
+    private final SingletonSupplier<ObservationRegistry> observationRegistry;
+
+    LockedInterceptor(LockedMethods methods, BeanFactory beans) {
         this.methods = methods;
-        this.managers = managers;
-        this.transactionEnds = transactionEnds;
+        this.manager = SingletonSupplier.of(() -> manager(beans));
+        this.transactions = SingletonSupplier.of(
+                () -> beans.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE));
+        this.observationRegistry = SingletonSupplier.of(
+                () -> beans.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP));
     }
 
     @Override
-    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        LockedMethod method = methods.of(call);
-        Set<String> names = method.lockNames(call);
-        LockManager manager = manager();
-        ThreadLeases thread = ThreadLeases.current();
-
-        List<HeldLocks> joined = thread.holding(manager, names);
-        joined.forEach(HeldLocks::requireHeld);
-        Set<String> missing = new TreeSet<>(names);
-        joined.forEach(locks -> locks.leases().forEach(lease -> missing.remove(lease.lockName())));
-        if (missing.isEmpty()) {
-            return thread.run(call, names, joined);
-        }
-
-        Optional<Leases> leases = acquire(manager, missing, method);
-        if (leases.isEmpty()) {
-            return method.resultIfSkipped();
-        }
-        HeldLocks acquired = thread.add(manager, leases.get());
-        List<HeldLocks> all =
-                Stream.concat(joined.stream(), Stream.of(acquired)).toList();
-        if (transactionEnds.getIfAvailable(() -> TransactionEnd.NONE).postpone(acquired::closeAfterTransaction)) {
-            return thread.run(call, names, all);
-        }
-        try (acquired) {
-            Object result = thread.run(call, names, all);
-            return result instanceof CompletionStage<?> work
-                    ? acquired.afterRelease(work.toCompletableFuture())
-                    : result;
-        }
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        LockedMethod method = methods.of(invocation);
+        LockedCall call = new LockedCall(
+                invocation, method, method.lockNames(invocation), manager.obtain(), observationRegistry.obtain());
+        return switch (method.resultKind()) {
+            case MONO -> ReactiveCall.mono(call);
+            case FLUX -> ReactiveCall.flux(call);
+            case FUTURE ->
+                HAS_REACTOR && EventLoopCall.isNeeded()
+                        ? new EventLoopCall(call, transactions.obtain()).run()
+                        : new BlockingCall(call, transactions.obtain()).run();
+            case VALUE -> new BlockingCall(call, transactions.obtain()).run();
+        };
     }
 
-    private LockManager manager() {
-        LockManager manager = managers.getIfUnique();
+    private static LockManager manager(BeanFactory beans) {
+        LockManager manager = beans.getBeanProvider(LockManager.class).getIfUnique();
         if (manager == null) {
             throw new IllegalStateException(
                     "@Locked needs one LockManager bean: define one, or mark one of several as @Primary");
         }
         return manager;
-    }
-
-    /** Returns nothing if the locks are taken and the call is to be skipped then. */
-    private static Optional<Leases> acquire(LockManager manager, Set<String> names, LockedMethod method) {
-        try {
-            return Optional.of(manager.acquireAll(names, method.waitFor(), method::configure));
-        } catch (LockTimeoutException e) {
-            if (method.ifLocked() == IfLocked.SKIP) {
-                return Optional.empty();
-            }
-            throw e;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            // Unchecked, because the method may not declare the checked one.
-            CancellationException cancelled = new CancellationException(
-                    "the thread was interrupted while it waited for " + names + ", so " + method + " did not run");
-            cancelled.initCause(e);
-            throw cancelled;
-        }
     }
 }

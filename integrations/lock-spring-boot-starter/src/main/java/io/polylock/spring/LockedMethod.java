@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +21,14 @@ import org.jspecify.annotations.Nullable;
 record LockedMethod(
         String description,
         Class<?> returnType,
+        ResultKind resultKind,
         String name,
         Optional<LockKey> key,
         Duration waitFor,
         Duration ttl,
         Duration minHold,
+        Optional<Duration> maxHold,
+        ReleaseAfter releaseAfter,
         IfLocked ifLocked) {
 
     /** Returns the names of the locks that a call needs. */
@@ -41,7 +43,8 @@ record LockedMethod(
     }
 
     DistributedLock configure(DistributedLock lock) {
-        return lock.withTtl(ttl).withMinHold(minHold);
+        DistributedLock unlimited = lock.withTtl(ttl).withMinHold(minHold);
+        return maxHold.map(unlimited::withMaxHold).orElse(unlimited);
     }
 
     /** Returns the result of a call that does not run: the one that stands for "nothing" in its return type. */
@@ -50,7 +53,7 @@ record LockedMethod(
         if (returnType == Optional.class) {
             return Optional.empty();
         }
-        return CompletionStage.class.isAssignableFrom(returnType) ? CompletableFuture.completedFuture(null) : null;
+        return resultKind == ResultKind.FUTURE ? CompletableFuture.completedFuture(null) : null;
     }
 
     @Override

@@ -5,30 +5,16 @@ import io.polylock.spi.LockName;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.expression.ParseException;
-import org.springframework.util.ClassUtils;
 
 /** Reads and checks {@link Locked} annotations when the application starts. */
 final class LockedMethodReader {
 
     private static final String PROXY = "Spring intercepts only calls that go through its proxy";
-    private static final List<String> STREAMS = List.of(
-            "io.reactivex.rxjava3.core.Completable",
-            "io.reactivex.rxjava3.core.Maybe",
-            "io.reactivex.rxjava3.core.Observable",
-            "io.reactivex.rxjava3.core.Single",
-            "io.smallrye.mutiny.Uni",
-            "java.util.concurrent.Flow$Publisher",
-            "kotlinx.coroutines.flow.Flow",
-            "org.reactivestreams.Publisher",
-            "org.springframework.web.context.request.async.DeferredResult");
 
     /** The smallest TTL with renewal. */
     private static final Duration SMALLEST_TTL = Duration.ofMillis(300);
@@ -46,7 +32,7 @@ final class LockedMethodReader {
      *
      * @throws InvalidSetupException if the annotation cannot work on this method, or has an invalid value
      */
-    LockedMethod read(Method method, Locked annotation) {
+    LockedMethod read(Method method, Class<?> beanType, Locked annotation) {
         String description = method.getDeclaringClass().getSimpleName() + "." + method.getName();
         checkMethod(method, description);
         checkResult(method, annotation.ifLocked(), description);
@@ -63,6 +49,7 @@ final class LockedMethodReader {
             return new LockedMethod(
                     description,
                     method.getReturnType(),
+                    ResultKind.of(method, beanType, description),
                     new LockName(annotation.value()).value(),
                     Optional.of(annotation.key())
                             .filter(key -> !key.isBlank())
@@ -70,6 +57,10 @@ final class LockedMethodReader {
                     waitFor,
                     ttl,
                     duration(annotation.minHold(), Duration.ZERO),
+                    Optional.of(annotation.maxHold())
+                            .filter(text -> !text.isBlank())
+                            .map(text -> duration(text, Duration.ZERO)),
+                    annotation.releaseAfter(),
                     annotation.ifLocked());
         } catch (IllegalArgumentException | ParseException e) {
             throw new InvalidSetupException(
@@ -94,31 +85,11 @@ final class LockedMethodReader {
 
     private static void checkResult(Method method, IfLocked ifLocked, String description) {
         Class<?> type = method.getReturnType();
-        if (endsLater(method)) {
-            throw new InvalidSetupException(
-                    "@Locked would release the lock of " + description + " before its asynchronous work has ended",
-                    "return a CompletableFuture, or use DistributedLock.callAsync instead of the annotation");
-        }
+
         if (ifLocked == IfLocked.SKIP && type.isPrimitive() && type != void.class) {
             throw new InvalidSetupException(
                     "@Locked cannot skip " + description + ", because " + type + " has no value for \"nothing\"",
                     "return an Optional, or remove ifLocked = SKIP");
         }
-    }
-
-    /** Returns true for asynchronous results that do not tell the interceptor when they are complete. */
-    private static boolean endsLater(Method method) {
-        Class<?> type = method.getReturnType();
-        Class<?>[] parameters = method.getParameterTypes();
-        boolean suspends = parameters.length > 0
-                && parameters[parameters.length - 1].getName().equals("kotlin.coroutines.Continuation");
-        boolean future = Future.class.isAssignableFrom(type) && type != CompletableFuture.class;
-        return suspends || future || STREAMS.stream().anyMatch(name -> isA(name, type));
-    }
-
-    /** Looks the class up by its name, because the application may lack it. */
-    private static boolean isA(String name, Class<?> type) {
-        return ClassUtils.isPresent(name, type.getClassLoader())
-                && ClassUtils.resolveClassName(name, type.getClassLoader()).isAssignableFrom(type);
     }
 }

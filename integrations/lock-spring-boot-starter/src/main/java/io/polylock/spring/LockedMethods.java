@@ -44,7 +44,7 @@ final class LockedMethods extends StaticMethodMatcherPointcut {
             // class.
             found = MethodIntrospector.selectMethods(type, (Method method) -> Optional.ofNullable(
                             AnnotatedElementUtils.findMergedAnnotation(method, Locked.class))
-                    .map(annotation -> reader.read(method, annotation))
+                    .map(annotation -> reader.read(method, type, annotation))
                     .orElse(null));
             known.put(type, found);
         }

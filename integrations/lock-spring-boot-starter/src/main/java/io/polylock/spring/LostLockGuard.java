@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.TransactionStatus;
 
 /** Rolls a transaction back if its thread has lost the lock of a {@link Locked} method. */
 final class LostLockGuard implements TransactionExecutionListener {
@@ -10,5 +11,16 @@ final class LostLockGuard implements TransactionExecutionListener {
     @Override
     public void beforeCommit(TransactionExecution transaction) {
         ThreadLeases.requireHeld();
+        // JPA writes its changes within the commit. That may take long, so it is done before the last check.
+        if (ThreadLeases.holdsLocks()
+                && SpringTransactions.HAS_JPA
+                && transaction instanceof TransactionStatus status
+                && status.isNewTransaction()
+                && !status.isReadOnly()
+                && !status.isRollbackOnly()
+                && EntityManagers.flushAtCommit()) {
+            status.flush();
+            ThreadLeases.requireHeld();
+        }
     }
 }

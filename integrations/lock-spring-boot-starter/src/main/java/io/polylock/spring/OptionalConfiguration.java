@@ -6,7 +6,10 @@ import io.polylock.LockManager;
 import io.polylock.micrometer.PolylockMetrics;
 import io.polylock.shedlock.PolylockLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -14,7 +17,9 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
 import org.springframework.transaction.TransactionExecutionListener;
+import reactor.core.publisher.Mono;
 
 /**
  * Beans for libraries that the application may lack. Each class has its own conditions, because Spring cannot read a class
@@ -26,17 +31,38 @@ final class OptionalConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(TransactionExecutionListener.class)
-    static class Transactions {
+    static class OnTransactions {
 
         @Bean
-        TransactionEnd polylockTransactionEnd() {
-            return new SpringTransactionEnd();
+        Transactions polylockTransactionEnd() {
+            return new SpringTransactions();
+        }
+
+        @Bean
+        static LostLockGuardRegistrar polylockLostLockGuardRegistrar() {
+            return new LostLockGuardRegistrar();
         }
 
         /** Spring Boot registers this listener with the transaction managers that it configures. */
         @Bean
         TransactionExecutionListener polylockLostLockGuard() {
             return new LostLockGuard();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass({TransactionExecutionListener.class, Mono.class})
+    static class OnReactiveTransactions {
+
+        /**
+         * Checks the locks before a reactive commit, because a listener cannot see the subscriber. It runs inside the advice for
+         * transactions, which has the same order but is registered earlier.
+         */
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static DefaultPointcutAdvisor polylockReactiveCommitGuard(LockedMethods methods) {
+            MethodInterceptor guard = call -> ReactiveTransactions.checkedAtTheEnd(call.proceed());
+            return new DefaultPointcutAdvisor(methods, guard);
         }
     }
 

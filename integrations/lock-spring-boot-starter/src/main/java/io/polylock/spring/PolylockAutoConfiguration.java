@@ -5,6 +5,7 @@ import io.polylock.LockListener;
 import io.polylock.LockManager;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -32,9 +33,11 @@ import org.springframework.core.type.AnnotationMetadata;
             "org.redisson.spring.starter.RedissonAutoConfigurationV4",
             "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration",
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+            "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration",
             "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
             "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
-            "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration"
+            "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration",
+            "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration"
         })
 @EnableConfigurationProperties(PolylockProperties.class)
 @Import({
@@ -42,7 +45,8 @@ import org.springframework.core.type.AnnotationMetadata;
     LockStoreConfiguration.OnRedisson.class,
     LockStoreConfiguration.OnDataSource.class,
     LockStoreConfiguration.OnSpringDataRedis.class,
-    OptionalConfiguration.Transactions.class,
+    OptionalConfiguration.OnTransactions.class,
+    OptionalConfiguration.OnReactiveTransactions.class,
     OptionalConfiguration.HealthCheck.class,
     OptionalConfiguration.Metrics.class,
     OptionalConfiguration.ShedLock.class
@@ -59,14 +63,14 @@ public final class PolylockAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DefaultPointcutAdvisor polylockAdvisor(
-            ConfigurableBeanFactory beans,
-            ObjectProvider<PolylockProperties> properties,
-            ObjectProvider<LockManager> managers,
-            ObjectProvider<TransactionEnd> transactionEnds) {
-        LockedMethods methods = new LockedMethods(new LockedMethodReader(beans, properties));
-        DefaultPointcutAdvisor advisor =
-                new DefaultPointcutAdvisor(methods, new LockedInterceptor(methods, managers, transactionEnds));
+    static LockedMethods polylockMethods(ConfigurableBeanFactory beans, ObjectProvider<PolylockProperties> properties) {
+        return new LockedMethods(new LockedMethodReader(beans, properties));
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static DefaultPointcutAdvisor polylockAdvisor(LockedMethods methods, BeanFactory beans) {
+        DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(methods, new LockedInterceptor(methods, beans));
         advisor.setOrder(ORDER);
         return advisor;
     }

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import io.polylock.Lease;
-import io.polylock.Leases;
 import io.polylock.LockManager;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
 /** The locks that {@link Locked} calls hold for one thread, so that nested calls do not wait for their own thread. */
@@ -21,7 +19,7 @@ final class ThreadLeases {
 
     // Concurrent, because a JTA transaction may end on another thread.
     private final List<HeldLocks> held = new CopyOnWriteArrayList<>();
-    private final Deque<List<Lease>> calls = new ArrayDeque<>();
+    private final Deque<CallLeases> calls = new ArrayDeque<>();
 
     private ThreadLeases() {}
 
@@ -33,12 +31,19 @@ final class ThreadLeases {
         return Optional.ofNullable(OF_THREAD.get());
     }
 
-    /** Returns the leases of the innermost call, which are never empty. */
-    static List<Lease> ofInnermostCall() {
+    /** Returns the leases of the innermost call. */
+    static CallLeases ofInnermostCall() {
         return existing()
                 .map(thread -> thread.calls.peek())
-                .orElseThrow(() -> new IllegalStateException("no @Locked method runs on this thread:"
-                        + " was it called from within its own class, where Spring does not intercept calls?"));
+                .orElseThrow(
+                        () -> new IllegalStateException(
+                                "no @Locked method runs on this thread:"
+                                        + " was it called from within its own class, where Spring does not intercept calls, or in a"
+                                        + " test without PolylockAutoConfiguration or CurrentLease.use? Reactive methods need ReactiveLease"));
+    }
+
+    static boolean holdsLocks() {
+        return existing().filter(thread -> !thread.held.isEmpty()).isPresent();
     }
 
     /**
@@ -55,35 +60,46 @@ final class ThreadLeases {
         return held.stream().filter(locks -> locks.includeAny(manager, names)).toList();
     }
 
-    HeldLocks add(LockManager manager, Leases leases) {
-        HeldLocks locks = new HeldLocks(this, manager, leases);
+    void add(HeldLocks locks) {
         held.add(locks);
         OF_THREAD.set(this);
-        return locks;
     }
 
     void remove(HeldLocks locks) {
         held.remove(locks);
-        if (held.isEmpty() && OF_THREAD.get() == this) {
+        leaveThreadIfEmpty();
+    }
+
+    /** Makes the leases those of the innermost call. */
+    CurrentLease.Scope enter(CallLeases leases) {
+        calls.push(leases);
+        OF_THREAD.set(this);
+        return () -> {
+            calls.remove(leases);
+            leaveThreadIfEmpty();
+        };
+    }
+
+    private void leaveThreadIfEmpty() {
+        if (OF_THREAD.get() == this && held.isEmpty() && calls.isEmpty()) {
             OF_THREAD.remove();
         }
     }
 
-    /** Runs a call under locks that include all the names. Asynchronous work that the call returns keeps the locks too. */
+    /** Runs a call under locks that include all its names. Asynchronous work that the call returns keeps the locks too. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller of the method gets the future.
     @Nullable
-    Object run(MethodInvocation call, Collection<String> names, List<HeldLocks> locks) throws Throwable {
-        calls.push(locks.stream()
-                .flatMap(several -> several.leases().stream())
-                .filter(lease -> names.contains(lease.lockName()))
-                .toList());
-        try {
+    Object run(LockedCall call, List<HeldLocks> locks) throws Throwable {
+        CurrentLease.Scope scope = enter(CallLeases.of(locks, call.names()));
+        try (scope) {
             Object result = call.proceed();
-            if (result instanceof CompletionStage<?> work) {
-                locks.forEach(several -> several.keepFor(work.toCompletableFuture()));
+            if (!(result instanceof CompletionStage<?> stage)) {
+                return result;
             }
-            return result;
-        } finally {
-            calls.pop();
+            CompletableFuture<?> work = stage.toCompletableFuture();
+            locks.forEach(several -> several.keepFor(work, call.names()));
+            // A copy, because cancel and orTimeout complete a future although its work continues.
+            return work.copy();
         }
     }
 }

@@ -33,6 +33,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -105,6 +106,17 @@ class LockAndTransactionTest {
             return work;
         }
 
+        @Locked(value = "numbers", releaseAfter = ReleaseAfter.OWN_TRANSACTION)
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void writeAlone(long id) {
+            database.update("INSERT INTO entries VALUES (?)", id);
+        }
+
+        @Locked(value = "stock", key = "#item", waitFor = "10ms")
+        public CompletableFuture<String> reserve(int item, CompletableFuture<String> work) {
+            return work;
+        }
+
         @Locked("denied")
         public void denied() {}
 
@@ -173,7 +185,7 @@ class LockAndTransactionTest {
     void keepsTheLockUntilBothTheTransactionAndTheFutureEnd() {
         CompletableFuture<String> work = new CompletableFuture<>();
         transaction.executeWithoutResult(
-                status -> assertThat(ledger.async(work)).isSameAs(work));
+                status -> assertThat(ledger.async(work)).isNotDone());
         assertThat(isFree("account")).isFalse();
 
         work.complete("done");
@@ -222,5 +234,33 @@ class LockAndTransactionTest {
                     .isThrownBy(ledger::price)
                     .satisfies(failure -> assertThat(failure.lockName()).isEqualTo(other.lockName()));
         }
+    }
+
+    @Test
+    void aMethodWithANewTransactionCanReleaseAfterItsOwnCommit() {
+        transaction.executeWithoutResult(caller -> {
+            ledger.writeAlone(90);
+            assertThat(isFree("numbers")).isTrue();
+            caller.setRollbackOnly();
+        });
+
+        assertThat(entries(90)).isOne();
+    }
+
+    @Test
+    void futuresOfOneTransactionExcludeEachOther() {
+        CompletableFuture<String> work = new CompletableFuture<>();
+        transaction.executeWithoutResult(caller -> {
+            assertThat(ledger.reserve(1, work).cancel(true)).isTrue();
+
+            assertThatExceptionOfType(LockTimeoutException.class)
+                    .isThrownBy(() -> ledger.reserve(1, work))
+                    .withMessageContaining("work of an earlier call");
+            assertThat(ledger.reserve(2, work)).isNotDone();
+            work.complete("done");
+            assertThat(ledger.reserve(1, work)).isCompletedWithValue("done");
+        });
+
+        assertThat(isFree("stock/1")).isTrue();
     }
 }

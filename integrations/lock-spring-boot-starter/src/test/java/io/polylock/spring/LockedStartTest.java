@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.polylock.LockManager;
 import io.reactivex.rxjava3.core.Single;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,10 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.reactivestreams.Publisher;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
+import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 
 /** Which {@link Locked} methods end the start of the application, because they could run without a lock. */
 class LockedStartTest {
@@ -60,9 +64,23 @@ class LockedStartTest {
         }
     }
 
-    static class ReactivePublisher {
+    static class Task {
         @Locked("a")
-        public Publisher<String> refused() {
+        public Callable<String> refused() {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    static class Events {
+        @Locked("a")
+        public SseEmitter refused() {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    static class Download {
+        @Locked("a")
+        public CompletableFuture<ResponseEntity<StreamingResponseBody>> refused() {
             throw new UnsupportedOperationException();
         }
     }
@@ -119,11 +137,13 @@ class LockedStartTest {
                 Arguments.of(PrivateMethod.class, "remove 'private' from the method"),
                 Arguments.of(FinalMethod.class, "remove 'final' from the method"),
                 Arguments.of(StaticMethod.class, "remove 'static' from the method"),
-                Arguments.of(PlainFuture.class, "return a CompletableFuture, or use DistributedLock.callAsync"),
-                Arguments.of(JdkPublisher.class, "return a CompletableFuture, or use DistributedLock.callAsync"),
-                Arguments.of(ReactivePublisher.class, "return a CompletableFuture, or use DistributedLock.callAsync"),
-                Arguments.of(ReactiveSingle.class, "return a CompletableFuture, or use DistributedLock.callAsync"),
-                Arguments.of(SuspendFunction.class, "return a CompletableFuture, or use DistributedLock.callAsync"),
+                Arguments.of(PlainFuture.class, "return a CompletableFuture, Mono or Flux"),
+                Arguments.of(JdkPublisher.class, "return a CompletableFuture, Mono or Flux"),
+                Arguments.of(Task.class, "the work of its Callable"),
+                Arguments.of(Events.class, "the work of its SseEmitter"),
+                Arguments.of(Download.class, "the work of its StreamingResponseBody"),
+                Arguments.of(ReactiveSingle.class, "return a CompletableFuture, Mono or Flux"),
+                Arguments.of(SuspendFunction.class, "add org.jetbrains.kotlinx:kotlinx-coroutines-reactor"),
                 Arguments.of(ShortTtl.class, "ttl must be at least PT0.3S but is PT0.03S"),
                 Arguments.of(SkippedPrimitive.class, "int has no value for \"nothing\""),
                 Arguments.of(BrokenKey.class, "invalid value"),

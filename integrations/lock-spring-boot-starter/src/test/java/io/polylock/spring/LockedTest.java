@@ -299,11 +299,13 @@ class LockedTest {
     }
 
     @Test
-    void cancellingTheResultCancelsTheWork() {
+    void workKeepsItsLockAlthoughItsResultIsCancelled() {
         CompletableFuture<String> work = new CompletableFuture<>();
         assertThat(shop.async(work).cancel(true)).isTrue();
 
-        assertThat(work).isCancelled();
+        assertThat(work).isNotDone();
+        assertThat(isFree("report")).isFalse();
+        work.complete("done");
         Eventually.until(PATIENCE, () -> isFree("report"));
     }
 

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import io.polylock.LeaseLostException;
+import io.polylock.Leases;
+import io.polylock.LockTimeoutException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Acquires the locks of a call on its thread, runs it, and releases the locks after it or after its transaction. */
+record BlockingCall(LockedCall call, Transactions transactions) {
+
+    @Nullable
+    Object run() throws Throwable {
+        ThreadLeases thread = ThreadLeases.current();
+        List<HeldLocks> joined = thread.holding(call.manager(), call.names());
+        LockWait wait = call.startWait(Optional.empty());
+        Optional<HeldLocks> acquired;
+        try {
+            acquired = acquireMissing(joined, wait);
+        } catch (RuntimeException e) {
+            wait.skipOrThrow(e);
+            return call.method().resultIfSkipped();
+        }
+        wait.acquired();
+        return acquired.isPresent() ? runAndRelease(joined, acquired.get()) : thread.run(call, joined);
+    }
+
+    /** Returns nothing if the thread holds all locks already. */
+    private Optional<HeldLocks> acquireMissing(List<HeldLocks> joined, LockWait wait) {
+        try {
+            wait.after(joined.stream().flatMap(locks -> locks.workOn(call.names())))
+                    .get();
+            joined.forEach(HeldLocks::requireHeld);
+            Set<String> missing = HeldLocks.missing(joined, call.names());
+            if (missing.isEmpty()) {
+                return Optional.empty();
+            }
+            Leases leases = call.manager().acquireAll(missing, wait.remaining(), call.method()::configure);
+            return Optional.of(new HeldLocks(call.manager(), leases.all(), leases::close));
+        } catch (ExecutionException e) {
+            throw (LockTimeoutException) Objects.requireNonNull(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            // Unchecked, because the method may not declare the checked one.
+            CancellationException cancelled =
+                    new CancellationException("the thread was interrupted while it waited for " + call.names() + ", so "
+                            + call.method() + " did not run");
+            cancelled.initCause(e);
+            throw cancelled;
+        }
+    }
+
+    /** Runs the call under the locks of outer calls and its own ones. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller of the method gets the future.
+    @Nullable
+    Object runAndRelease(List<HeldLocks> joined, HeldLocks acquired) throws Throwable {
+        ThreadLeases thread = ThreadLeases.current();
+        List<HeldLocks> all =
+                Stream.concat(joined.stream(), Stream.of(acquired)).toList();
+        Runnable release = () -> {
+            thread.remove(acquired);
+            acquired.release();
+        };
+        thread.add(acquired);
+        if (call.method().releaseAfter() == ReleaseAfter.CALLER_TRANSACTION && transactions.postpone(release)) {
+            return thread.run(call, all);
+        }
+        Object result;
+        try {
+            transactions.refreshEntities(call.method());
+            acquired.requireHeld();
+            result = thread.run(call, all);
+        } catch (Throwable failure) {
+            try {
+                release.run();
+            } catch (LeaseLostException lost) {
+                failure.addSuppressed(lost);
+            }
+            throw failure;
+        }
+        if (result instanceof CompletableFuture<?> work) {
+            thread.remove(acquired);
+            return work.thenCombine(acquired.releaseAfterWork(work.defaultExecutor()), (value, released) -> value);
+        }
+        release.run();
+        return result;
+    }
+}

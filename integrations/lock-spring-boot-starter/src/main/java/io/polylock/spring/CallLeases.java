@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import io.polylock.Lease;
+import java.util.Collection;
+import java.util.List;
+
+/** The leases of one {@link Locked} call: at least one. */
+record CallLeases(List<Lease> all) {
+
+    /** Selects the leases with these names. */
+    static CallLeases of(List<HeldLocks> locks, Collection<String> names) {
+        return new CallLeases(locks.stream()
+                .flatMap(several -> several.leases().stream())
+                .filter(lease -> names.contains(lease.lockName()))
+                .toList());
+    }
+
+    Lease only() {
+        if (all.size() > 1) {
+            throw new IllegalStateException(
+                    "this @Locked method holds several locks: name one of them, as in CurrentLease.get(\""
+                            + all.get(0).lockName() + "\")");
+        }
+        return all.get(0);
+    }
+
+    Lease named(String lockName) {
+        return all.stream()
+                .filter(lease -> lease.lockName().equals(lockName))
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("this @Locked method does not hold lock '" + lockName
+                        + "', but " + all.stream().map(Lease::lockName).toList()));
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import jakarta.persistence.EntityManager;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** The entity managers of the current thread. With open-in-view, they outlast its transactions and keep their entities. */
+final class EntityManagers {
+
+    static final String REMEDY = "set spring.jpa.open-in-view=false, or load the entities within the locked method";
+
+    private static final boolean HAS_HIBERNATE =
+            ClassUtils.isPresent("org.hibernate.Session", EntityManagers.class.getClassLoader());
+
+    private EntityManagers() {}
+
+    static void refresh(LockedMethod method, OneTimeWarnings warnings) {
+        for (EntityManager entityManager : open(ofThread()).toList()) {
+            hibernate(entityManager)
+                    .ifPresentOrElse(
+                            session -> session.refresh(method, warnings),
+                            () -> warnings.warn("@Locked can refresh entities only with Hibernate, so " + method
+                                    + " may get some that were loaded before its lock: " + REMEDY));
+        }
+    }
+
+    /** Returns true if the commit would begin with a flush. */
+    static boolean flushAtCommit() {
+        return open(ofThread().filter(EntityManagerHolder::isSynchronizedWithTransaction))
+                .anyMatch(entityManager -> hibernate(entityManager)
+                        .map(HibernateSession::flushesAtCommit)
+                        .orElse(true));
+    }
+
+    private static Optional<HibernateSession> hibernate(EntityManager entityManager) {
+        return HAS_HIBERNATE ? HibernateSession.of(entityManager) : Optional.empty();
+    }
+
+    private static Stream<EntityManagerHolder> ofThread() {
+        return TransactionSynchronizationManager.getResourceMap().values().stream()
+                .filter(EntityManagerHolder.class::isInstance)
+                .map(EntityManagerHolder.class::cast);
+    }
+
+    private static Stream<EntityManager> open(Stream<EntityManagerHolder> holders) {
+        return holders.map(EntityManagerHolder::getEntityManager).filter(EntityManager::isOpen);
+    }
+}

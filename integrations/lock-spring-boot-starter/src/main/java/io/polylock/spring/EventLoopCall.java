@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import reactor.core.scheduler.Schedulers;
+
+/** Runs a method that returns a future on a worker thread, because its caller is an event loop and must not wait. */
+record EventLoopCall(LockedCall call, Transactions transactions) {
+
+    static boolean isNeeded() {
+        return Schedulers.isInNonBlockingThread() && !ThreadLeases.holdsLocks();
+    }
+
+    CompletableFuture<?> run() {
+        CompletableFuture<Optional<HeldLocks>> acquisition =
+                AsyncAcquisition.start(call, call.startWait(Optional.empty()), call.names(), Stream.empty());
+        // A copy, because a stage that was cancelled would not run and so not release.
+        CompletableFuture<?> result = acquisition
+                .thenComposeAsync(this::runIfAcquired, AsyncAcquisition.WORKERS)
+                .copy();
+        var unused = result.whenComplete((value, failure) -> acquisition.complete(Optional.empty()));
+        return result;
+    }
+
+    private CompletionStage<?> runIfAcquired(Optional<HeldLocks> locks) {
+        try {
+            Object result = locks.isPresent()
+                    ? new BlockingCall(call, transactions).runAndRelease(List.of(), locks.get())
+                    : null;
+            return result instanceof CompletionStage<?> work ? work : CompletableFuture.completedFuture(null);
+        } catch (Throwable e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityNotFoundException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.hibernate.FlushMode;
+import org.hibernate.UnresolvableObjectException;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.springframework.dao.OptimisticLockingFailureException;
+
+/** The entities of one Hibernate session. Uses Hibernate's SPI, because JPA cannot list them. */
+record HibernateSession(SessionImplementor session) {
+
+    private static final int MANY_ENTITIES = 100;
+
+    static Optional<HibernateSession> of(EntityManager entityManager) {
+        return entityManager.getDelegate() instanceof SessionImplementor session
+                ? Optional.of(new HibernateSession(session))
+                : Optional.empty();
+    }
+
+    boolean flushesAtCommit() {
+        return session.getHibernateFlushMode() != FlushMode.MANUAL;
+    }
+
+    /**
+     * Reads all entities again. They stay managed, because the caller may pass them to the method or use them after it. If one has
+     * pending changes, all are only compared with the database, because a refresh cascades and would drop those changes.
+     *
+     * @throws OptimisticLockingFailureException if that comparison finds an outdated entity
+     */
+    void refresh(LockedMethod method, OneTimeWarnings warnings) {
+        List<Map.Entry<Object, EntityEntry>> entities =
+                List.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries());
+        if (entities.size() > MANY_ENTITIES) {
+            warnings.warn("@Locked reads more than " + MANY_ENTITIES + " entities again before each call of " + method
+                    + ", because they were loaded before its lock: " + EntityManagers.REMEDY);
+        }
+        if (entities.isEmpty() || !session.isDirty()) {
+            entities.forEach(entity -> refresh(entity.getKey()));
+            return;
+        }
+        warnings.warn("@Locked cannot refresh the entities for " + method
+                + ", because its caller has changed some of them. The call fails if"
+                + " one is outdated, and loaded collections may be outdated: " + EntityManagers.REMEDY);
+        for (Map.Entry<Object, EntityEntry> entity : entities) {
+            if (isOutdated(entity.getKey(), entity.getValue())) {
+                throw new OptimisticLockingFailureException(
+                        method + " did not run, because a " + entity.getValue().getEntityName()
+                                + " from before its lock is outdated, and a refresh would drop changes of the caller: "
+                                + EntityManagers.REMEDY);
+            }
+        }
+    }
+
+    private void refresh(Object entity) {
+        try {
+            if (session.contains(entity)) {
+                session.refresh(entity);
+            }
+        } catch (EntityNotFoundException | UnresolvableObjectException deleted) {
+            session.detach(entity);
+        }
+    }
+
+    private boolean isOutdated(Object entity, EntityEntry entry) {
+        Object[] loaded = entry.getLoadedState();
+        if (loaded == null || !entry.isExistsInDatabase()) {
+            return false; // read-only or new
+        }
+        Object[] stored = entry.getPersister().getDatabaseSnapshot(entry.getId(), session);
+        return stored == null || entry.getPersister().findModified(stored, loaded, entity, session) != null;
+    }
+}

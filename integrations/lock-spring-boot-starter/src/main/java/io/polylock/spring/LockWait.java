@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
+import io.polylock.LockTimeoutException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/** The wait of one {@link Locked} call for its locks: its deadline, its observation, and the meaning of its end. */
+final class LockWait {
+
+    private static final Log LOG = LogFactory.getLog(Locked.class);
+
+    private final LockedMethod method;
+    private final Set<String> names;
+    private final Observation observation;
+    private final long startNanos = System.nanoTime();
+
+    /** @param parent the observation of the caller, if the thread does not know it */
+    LockWait(LockedMethod method, Set<String> names, ObservationRegistry registry, Optional<Observation> parent) {
+        this.method = method;
+        this.names = names;
+        this.observation = Observation.createNotStarted("polylock.wait", registry)
+                .contextualName("lock " + method.name())
+                .lowCardinalityKeyValue("lock", method.name())
+                .lowCardinalityKeyValue("outcome", "cancelled")
+                .highCardinalityKeyValue("lock.names", String.join(", ", names));
+        parent.ifPresent(observation::parentObservation);
+        observation.start();
+    }
+
+    /** Returns the rest of the wait, or zero. */
+    Duration remaining() {
+        Duration remaining = method.waitFor().minusNanos(System.nanoTime() - startNanos);
+        return remaining.isNegative() ? Duration.ZERO : remaining;
+    }
+
+    /** Completes when the work of earlier calls under the same leases has ended, or fails at the deadline. */
+    CompletableFuture<Void> after(Stream<CompletableFuture<?>> earlierWork) {
+        return HeldLocks.endOf(earlierWork)
+                .orTimeout(TimeUnit.NANOSECONDS.convert(remaining()), TimeUnit.NANOSECONDS)
+                .exceptionally(timeout -> {
+                    throw new LockTimeoutException(
+                            names.iterator().next(),
+                            method.waitFor(),
+                            Optional.empty(),
+                            Optional.of("the asynchronous work of an earlier call of the same caller"));
+                });
+    }
+
+    void acquired() {
+        end("acquired");
+    }
+
+    void cancelled() {
+        end("cancelled");
+    }
+
+    /** Returns if the call is to be skipped after this failure, and throws it otherwise. */
+    void skipOrThrow(RuntimeException failure) {
+        boolean isTaken = failure instanceof LockTimeoutException;
+        if (isTaken && method.ifLocked() == IfLocked.SKIP) {
+            LOG.debug(method + " is skipped: " + failure.getMessage());
+            end("skipped");
+            return;
+        }
+        observation.error(failure);
+        end(isTaken ? "timeout" : "failed");
+        throw failure;
+    }
+
+    private void end(String outcome) {
+        observation.lowCardinalityKeyValue("outcome", outcome).stop();
+    }
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionExecutionListener;
+
+/** Adds the guard to the transaction managers of the application, because Spring Boot adds it only to its own. */
+final class LostLockGuardRegistrar implements BeanPostProcessor {
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String beanName) {
+        if (bean instanceof ConfigurableTransactionManager manager
+                && manager.getTransactionExecutionListeners().stream().noneMatch(LostLockGuard.class::isInstance)) {
+            // A new list, because the present one may be immutable.
+            List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
+            listeners.add(new LostLockGuard());
+            manager.setTransactionExecutionListeners(listeners);
+        }
+        return bean;
+    }
+}

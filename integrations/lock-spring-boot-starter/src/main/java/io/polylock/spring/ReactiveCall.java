@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.reactivestreams.Publisher;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Runs a method that returns a {@code Mono} or a {@code Flux} for one subscriber. The locks are acquired at the subscription,
+ * and released before the subscriber sees the end.
+ */
+final class ReactiveCall {
+
+    private static final String PARENT_OBSERVATION = "micrometer.observation";
+    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+            "org.springframework.transaction.ReactiveTransaction", ReactiveCall.class.getClassLoader());
+
+    private final LockedCall call;
+
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<Optional<HeldLocks>> acquisition;
+    private final Mono<Void> release;
+    private final SubscriberLeases inner = new SubscriberLeases();
+
+    private ReactiveCall(LockedCall call, ContextView context) {
+        this.call = call;
+
+        SubscriberLeases.Turn turn = SubscriberLeases.of(context).join(call, ended);
+        inner.add(turn.locks());
+        this.acquisition = AsyncAcquisition.start(
+                call,
+                call.startWait(context.getOrEmpty(PARENT_OBSERVATION)),
+                turn.missing(),
+                turn.earlierCalls().stream());
+        this.release = Mono.fromFuture(this::startRelease, true).cache();
+    }
+
+    /** A cancellation ends the wait, but not the work: a Mono cannot tell when cancelled work has stopped. */
+    static Object mono(LockedCall call) {
+        return outsideTransaction(call).then(Mono.create(sink -> {
+            ReactiveCall reactiveCall = new ReactiveCall(call, sink.contextView());
+            sink.onCancel(reactiveCall::stopWaiting);
+            var unused = reactiveCall
+                    .run()
+                    .singleOrEmpty()
+                    .subscribe(sink::success, sink::error, sink::success, Context.of(sink.contextView()));
+        }));
+    }
+
+    /** A cancellation also ends the work, because a Flux may be endless. */
+    static Object flux(LockedCall call) {
+        return outsideTransaction(call)
+                .thenMany(Flux.deferContextual(context -> new ReactiveCall(call, context).run()));
+    }
+
+    private static Mono<Void> outsideTransaction(LockedCall call) {
+        return HAS_TRANSACTIONS ? ReactiveTransactions.requireNone(call) : Mono.empty();
+    }
+
+    private Flux<Object> run() {
+        Flux<Object> work = Mono.fromFuture(acquisition, true)
+                .flatMap(Mono::justOrEmpty)
+                .publishOn(Schedulers.boundedElastic())
+                .flatMapMany(this::work);
+        return Flux.usingWhen(
+                Mono.just(this), ignored -> work.concatWith(release), ignored -> release.onErrorComplete());
+    }
+
+    /** A loss cancels the work, which rolls its transaction back.  */
+    private Flux<Object> work(HeldLocks acquired) {
+        List<HeldLocks> locks = inner.add(List.of(acquired));
+        CompletableFuture<Void> loss = new CompletableFuture<>();
+        CallLeases leases = CallLeases.of(locks, call.names());
+        leases.all().forEach(lease -> lease.onLost(cause -> loss.complete(null)));
+        try {
+            inner.requireHeld();
+            return Flux.<Object>from((Publisher<?>) Objects.requireNonNull(call.proceed(), "the result of the method"))
+                    .takeUntilOther(Mono.fromFuture(loss, true))
+                    .concatWith(Mono.fromRunnable(inner::requireHeld))
+                    .contextWrite(Context.of(SubscriberLeases.class, inner, CallLeases.class, leases));
+        } catch (Throwable e) {
+            return Flux.error(e);
+        }
+    }
+
+    private void stopWaiting() {
+        acquisition.complete(Optional.empty());
+    }
+
+    private CompletableFuture<Void> startRelease() {
+        stopWaiting();
+        return inner.close()
+                .whenComplete((done, failure) -> ended.complete(null))
+                .thenCombine(acquisition, (done, locks) -> locks)
+                .thenAcceptAsync(locks -> locks.ifPresent(HeldLocks::release), AsyncAcquisition.WORKERS);
+    }
+}

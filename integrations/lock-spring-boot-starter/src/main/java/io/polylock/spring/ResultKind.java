@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+
+/** How the result of a {@link Locked} method tells that its work has ended. Compares names, because an application may lack the classes. */
+enum ResultKind {
+    /** The work ends when the method returns. */
+    VALUE,
+    FUTURE,
+    /** Also a Kotlin suspend function, which Spring presents to interceptors as a Mono. */
+    MONO,
+    FLUX;
+
+    /** Results whose work continues after the method, without a reliable sign of its end. */
+    private static final List<String> UNSUPPORTED = List.of(
+            "io.reactivex.rxjava3.core.Completable",
+            "io.reactivex.rxjava3.core.Maybe",
+            "io.reactivex.rxjava3.core.Observable",
+            "io.reactivex.rxjava3.core.Single",
+            "io.smallrye.mutiny.Uni",
+            "java.util.concurrent.Callable",
+            "java.util.concurrent.CompletionStage",
+            "java.util.concurrent.Flow$Publisher",
+            "java.util.concurrent.Future",
+            "kotlinx.coroutines.Job",
+            "kotlinx.coroutines.flow.Flow",
+            "org.reactivestreams.Publisher",
+            "org.springframework.web.context.request.async.DeferredResult",
+            "org.springframework.web.context.request.async.WebAsyncTask",
+            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
+            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
+
+    /**
+     * Reads the declared result of a method.
+     *
+     * @param beanType the class that has or inherits the method, and may give its type variables a value
+     * @throws InvalidSetupException if the lock could not be kept until the work has ended
+     */
+    static ResultKind of(Method method, Class<?> beanType, String description) {
+        if (KotlinDetector.isSuspendingFunction(method)) {
+            if (!ClassUtils.isPresent("kotlinx.coroutines.reactor.MonoKt", beanType.getClassLoader())) {
+                throw new InvalidSetupException(
+                        "Spring cannot intercept the suspend function " + description + " for @Locked",
+                        "add org.jetbrains.kotlinx:kotlinx-coroutines-reactor and org.jetbrains.kotlin:kotlin-reflect");
+            }
+            requireComplete(
+                    ResolvableType.forMethodParameter(method, method.getParameterCount() - 1, beanType)
+                            .getGeneric(),
+                    description);
+            return MONO;
+        }
+        ResolvableType type = ResolvableType.forMethodReturnType(method, beanType);
+        ResultKind kind =
+                switch (type.toClass().getName()) {
+                    case "java.util.concurrent.CompletableFuture", "java.util.concurrent.CompletionStage" -> FUTURE;
+                    case "reactor.core.publisher.Mono" -> MONO;
+                    case "reactor.core.publisher.Flux", "org.reactivestreams.Publisher" -> FLUX;
+                    default -> VALUE;
+                };
+        requireComplete(kind == VALUE ? type : type.getGeneric(), description);
+        return kind;
+    }
+
+    private static void requireComplete(ResolvableType value, String description) {
+        Class<?> type = value.toClass();
+        if (isA("org.springframework.http.HttpEntity", type)) {
+            requireComplete(value.getGeneric(), description);
+        } else if (UNSUPPORTED.stream().anyMatch(name -> isA(name, type))) {
+            throw new InvalidSetupException(
+                    "@Locked would release the lock of " + description + " before the work of its "
+                            + type.getSimpleName() + " has ended",
+                    "return a CompletableFuture, Mono or Flux of the finished result, or let the asynchronous work call a"
+                            + " @Locked method of another bean");
+        }
+    }
+
+    private static boolean isA(String name, Class<?> type) {
+        return ClassUtils.isPresent(name, type.getClassLoader())
+                && ClassUtils.resolveClassName(name, type.getClassLoader()).isAssignableFrom(type);
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import io.polylock.LeaseLostException;
+import java.util.stream.Stream;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** The transaction and the entities that Spring has bound to the current thread. */
+final class SpringTransactions implements Transactions {
+
+    static final boolean HAS_JPA = Stream.of(
+                    "jakarta.persistence.EntityManager", "org.springframework.orm.jpa.EntityManagerHolder")
+            .allMatch(name -> ClassUtils.isPresent(name, SpringTransactions.class.getClassLoader()));
+
+    private final OneTimeWarnings warnings = new OneTimeWarnings();
+
+    @Override
+    public boolean postpone(Runnable release) {
+        if (!TransactionSynchronizationManager.isActualTransactionActive()
+                || !TransactionSynchronizationManager.isSynchronizationActive()) {
+            return false;
+        }
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            /** For a transaction manager that is no bean, and so has no {@link LostLockGuard}. */
+            @Override
+            public void beforeCommit(boolean readOnly) {
+                ThreadLeases.requireHeld();
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+                try {
+                    release.run();
+                } catch (LeaseLostException e) {
+                    // It has no effect on the transaction any more, and the manager has logged the loss.
+                }
+            }
+        });
+        return true;
+    }
+
+    @Override
+    public void refreshEntities(LockedMethod method) {
+        if (HAS_JPA && !TransactionSynchronizationManager.isActualTransactionActive()) {
+            EntityManagers.refresh(method, warnings);
+        }
+    }
+}
