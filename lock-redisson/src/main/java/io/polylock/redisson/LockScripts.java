@@ -34,6 +34,10 @@ final class LockScripts {
     /** Held and released, but the user may not publish the release signal. */
     static final long HELD_UNSIGNALLED = -2;
 
+    // replies of CHECK_CHANNEL
+    static final long CHANNEL_FORBIDDEN = 0;
+    static final long ALL_CHANNELS_PERMITTED = 2;
+
     /**
      * Functions that read the lock. A script that changes nothing calls {@code write_nothing} before it returns. It deletes a
      * field that does not exist, which a replica refuses, so that no script answers from the outdated data of a replica. It
@@ -223,12 +227,34 @@ final class LockScripts {
             """;
 
     /**
-     * ARGV: 1 owner, 2 the command that publishes (empty for none), 3 the lock's channel. Returns 1 plus the number of
-     * receivers of the signal if the lock is released, -2 if it is released but the user may not publish, 0 if there is no
-     * lock, and -1 if it has another owner. Redis deletes a hash with its last field. The companion stays until it expires.
+     * A function for a lease that has ended early. It lets the companion expire when the retention has passed, counted from now
+     * or from the time that its token stands for, whichever is later. It tolerates 15 minutes more, so that the release of a
+     * short lease writes only the lock. To be called with {@code pcall}: the lock is free already, so an error must not fail the
+     * script.
+     */
+    private static final String SHORTEN_COMPANION =
+            """
+            local function shorten_companion(retention)
+              local left = redis.call('pttl', KEYS[2])
+              local token = left > retention + 900000 and string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
+              if token then
+                local time = redis.call('time')
+                local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention
+                if keep < left then
+                  redis.call('pexpire', KEYS[2], string.format('%.0f', keep))
+                end
+              end
+            end
+            """;
+
+    /**
+     * ARGV: 1 owner, 2 the command that publishes (empty for none), 3 the lock's channel, 4 retention in ms. Returns 1 plus the
+     * number of receivers of the signal if the lock is released, -2 if it is released but the user may not publish, 0 if there is
+     * no lock, and -1 if it has another owner. Redis deletes a hash with its last field.
      */
     static final Script RELEASE = Script.of(
             SIGNAL,
+            SHORTEN_COMPANION,
             """
             local freed = redis.pcall('hdel', KEYS[1], ARGV[1])
             if type(freed) == 'table' then
@@ -237,6 +263,7 @@ final class LockScripts {
             if freed == 0 then
               return -redis.call('exists', KEYS[1])
             end
+            pcall(shorten_companion, ARGV[4])
             local receivers = signal(ARGV[2], ARGV[3])
             return type(receivers) == 'table' and -2 or 1 + receivers
             """);
@@ -258,17 +285,19 @@ final class LockScripts {
     static final Script INSPECT = Script.of(LOCK, COMPANION, FIND_HOLDER, "return found");
 
     /**
-     * ARGV: 1 the command that publishes (empty for none), 2 the lock's channel.
+     * ARGV: 1 the command that publishes (empty for none), 2 the lock's channel, 3 retention in ms.
      * Returns the same as INSPECT. Deletes only a record that has the form of an {@code RLock}.
      */
     static final Script REVOKE = Script.of(
             LOCK,
             COMPANION,
             SIGNAL,
+            SHORTEN_COMPANION,
             FIND_HOLDER,
             """
             if string.find(found[2], '^%x+%-%x+%-%x+%-%x+%-%x+:%d+$') then
               redis.call('del', KEYS[1])
+              pcall(shorten_companion, ARGV[3])
               signal(ARGV[1], ARGV[2])
             end
             return found
@@ -290,6 +319,20 @@ final class LockScripts {
               steps = steps + 1
             until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
             return {cursor, found}
+            """);
+
+    /**
+     * ARGV: 1 the command that subscribes, 2 the lock's channel, 3 a channel that only a rule for all locks permits. Returns 0 if
+     * the user may not subscribe to the first channel, 1 if only to that, and 2 if to both. Servers before Redis 7 cannot tell,
+     * and return 2.
+     */
+    static final Script CHECK_CHANNEL = Script.of(
+            """
+            local function permits(channel)
+              local known, permitted = pcall(redis.acl_check_cmd, ARGV[1], channel)
+              return permitted or not known
+            end
+            return permits(ARGV[2]) and (permits(ARGV[3]) and 2 or 1) or 0
             """);
 
     private LockScripts() {}

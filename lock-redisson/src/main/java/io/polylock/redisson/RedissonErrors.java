@@ -198,6 +198,16 @@ final class RedissonErrors {
         return failure.getCause() instanceof RedisTimeoutException timeout && isUnwritten(timeout);
     }
 
+    /** True if the server has refused a request because it is a replica. */
+    static boolean isFromReplica(LockBackendException failure) {
+        return failure.getCause() instanceof RedisException error && ServerErrors.isFromReplica(error);
+    }
+
+    /** True if Redisson has stopped waiting for a connection of its pool. */
+    static boolean foundNoConnection(LockBackendException failure) {
+        return failure.getCause() instanceof RedisTimeoutException timeout && isWithoutConnection(timeout);
+    }
+
     /** True if a request was written to a connection and not answered. */
     static boolean isMissingAnswer(LockBackendException failure) {
         return failure.getCause() instanceof RedisResponseTimeoutException

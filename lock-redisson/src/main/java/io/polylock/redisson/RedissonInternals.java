@@ -15,9 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.redisson.Redisson;
 import org.redisson.RedissonObject;
 import org.redisson.RedissonShardedTopic;
@@ -31,13 +34,16 @@ import org.redisson.api.RedissonClient;
 import org.redisson.api.options.ObjectParams;
 import org.redisson.api.options.OptionalOptions;
 import org.redisson.client.RedisConnection;
+import org.redisson.client.RedisRetryException;
 import org.redisson.client.codec.LongCodec;
 import org.redisson.client.codec.StringCodec;
 import org.redisson.client.protocol.RedisCommand;
 import org.redisson.command.CommandAsyncExecutor;
 import org.redisson.command.CommandBatchService;
 import org.redisson.config.Config;
+import org.redisson.config.MasterSlaveServersConfig;
 import org.redisson.connection.ConnectionManager;
+import org.redisson.connection.ConnectionsHolder;
 import org.redisson.connection.MasterSlaveEntry;
 
 /**
@@ -51,6 +57,7 @@ final class RedissonInternals {
 
     private static final RedisCommand<Object> EVALSHA = new CommandWithoutRetry("EVALSHA");
     private static final RedisCommand<Object> EVAL = new CommandWithoutRetry("EVAL");
+    private static final RedisCommand<Object> INFO = new CommandWithoutRetry("INFO");
     private static final Pattern CLIENT_NAME = Pattern.compile("[!-~]*");
 
     private final Redisson client;
@@ -74,7 +81,7 @@ final class RedissonInternals {
 
     /** A script that was sent. Its parameters identify it among the commands of a connection. */
     @SuppressWarnings("ArrayRecordComponent") // never changed, and compared by identity
-    record Sent(Future<?> reply, Object[] parameters) {
+    record Sent(CompletableFuture<?> reply, Object[] parameters) {
 
         static Sent failed(RuntimeException failure) {
             return new Sent(CompletableFuture.failedFuture(failure), new Object[0]);
@@ -125,6 +132,14 @@ final class RedissonInternals {
         return isSharded()
                 ? RedissonShardedTopic.createRaw(LongCodec.INSTANCE, executor(), name)
                 : RedissonTopic.createRaw(LongCodec.INSTANCE, executor(), name);
+    }
+
+    /** The number of channels to which the client can be subscribed at a time, if they are spread evenly over the masters. */
+    long subscriptionCapacity() {
+        MasterSlaveServersConfig servers = executor().getServiceManager().getConfig();
+        return (long) servers.getSubscriptionConnectionPoolSize()
+                * servers.getSubscriptionsPerConnection()
+                * Math.max(1, executor().getConnectionManager().getEntrySet().size());
     }
 
     /** The executor on which Redisson calls the listeners of a topic. */
@@ -185,13 +200,26 @@ final class RedissonInternals {
 
     /**
      * Closes the connections to the master of a key on which an answer is overdue. Otherwise Redisson would use such a
-     * connection for the next requests too, until the answer to a ping is missing.
+     * connection for the next requests too, until the answer to a ping is missing. Pings the idle connections, because a
+     * firewall may have dropped them too.
      *
      * @param parameters those of the request whose answer is missing
      */
     void breakSilentConnections(String key, Object[] parameters) {
         Future<?> unused =
                 BrokenConnections.close(connections(key), each -> BrokenConnections.isSilent(each, parameters));
+        Future<?> unusedPings = forEachIdleConnection(key, BrokenConnections::ping);
+    }
+
+    /** Closes the idle connections to the master of a key. Its address may lead new connections to another server. */
+    Future<?> breakIdleConnections(String key) {
+        return forEachIdleConnection(key, RedisConnection::forceFastReconnectAsync);
+    }
+
+    private Future<?> forEachIdleConnection(String key, Consumer<RedisConnection> action) {
+        return pool(key)
+                .<Future<?>>map(pool -> BrokenConnections.forEachIdle(pool, action))
+                .orElse(CompletableFuture.allOf());
     }
 
     /**
@@ -204,11 +232,20 @@ final class RedissonInternals {
     }
 
     private Collection<RedisConnection> connections(String key) {
+        return pool(key).map(pool -> List.copyOf(pool.getAllConnections())).orElse(List.of());
+    }
+
+    /** Empty after the client was shut down, because its network threads then reject tasks. */
+    private Optional<ConnectionsHolder<RedisConnection>> pool(String key) {
         return master(key)
+                .filter(master -> !client.isShuttingDown())
                 .map(master -> master.getEntry(master.getClient()))
-                .map(node -> node.getConnectionsHolder().getAllConnections())
-                .<Collection<RedisConnection>>map(List::copyOf)
-                .orElse(List.of());
+                .map(node -> node.getConnectionsHolder());
+    }
+
+    /** The answer of the master of a key to {@code INFO memory}. */
+    CompletionStage<String> memoryInfo(String key) {
+        return executor().writeAsync(key, StringCodec.INSTANCE, INFO, "memory");
     }
 
     /** All masters that have slots, sorted by address. */
@@ -245,28 +282,40 @@ final class RedissonInternals {
                 .retryDelay(schedule::delay);
         RFuture<Object> reply =
                 executor().copy((ObjectParams) options).writeAsync(key, StringCodec.INSTANCE, command, parameters);
-        return new Sent(reply, parameters);
+        return new Sent(reply.toCompletableFuture(), parameters);
     }
 
-    /** Sends scripts by their digests, in one request for each master. */
+    /**
+     * Sends scripts by their digests, in one request for each master. A batch cannot carry the text of a script: Redisson would
+     * replace it by the digest, also after the server has lost the script.
+     */
     Batch sendDigests(List<ScriptCall> calls, BatchOptions options) {
         CommandBatchService batch = executor().createCommandBatchService(options);
         List<Sent> replies = new ArrayList<>(calls.size());
         for (ScriptCall call : calls) {
-            replies.add(add(batch, EVALSHA, parameters(call.script().digest(), call), call.lockKey()));
+            Object[] parameters = parameters(call.script().digest(), call);
+            RFuture<Object> reply = batch.writeAsync(call.lockKey(), StringCodec.INSTANCE, EVALSHA, parameters);
+            replies.add(new Sent(reply.toCompletableFuture(), parameters));
         }
-        return new Batch(replies, batch.executeAsync());
+        RFuture<BatchResult<?>> completion = batch.executeAsync();
+        completion.whenComplete((result, failure) -> {
+            if (failure != null) {
+                failOpenReplies(replies, failure);
+            }
+        });
+        return new Batch(replies, completion);
     }
 
-    /** Sends a script as text, with batch options such as the acknowledgement by replicas. */
-    Batch sendTextInBatch(ScriptCall call, BatchOptions options) {
-        CommandBatchService batch = executor().createCommandBatchService(options);
-        Sent reply = add(batch, EVAL, parameters(call.script().text(), call), call.lockKey());
-        return new Batch(List.of(reply), batch.executeAsync());
-    }
-
-    private static Sent add(CommandBatchService batch, RedisCommand<Object> command, Object[] parameters, String key) {
-        return new Sent(batch.writeAsync(key, StringCodec.INSTANCE, command, parameters), parameters);
+    /**
+     * Redisson leaves a reply open after an error that it could retry, such as LOADING, and fails only the batch. That failure is
+     * the first error of any command, with the later ones suppressed.
+     */
+    private static void failOpenReplies(List<Sent> replies, Throwable failure) {
+        Throwable error = Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
+                .filter(RedisRetryException.class::isInstance)
+                .findFirst()
+                .orElse(failure);
+        replies.forEach(sent -> sent.reply().completeExceptionally(error));
     }
 
     /**

@@ -44,6 +44,7 @@ public final class RedissonLockBackend implements LockBackend {
 
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
+    private final EvictionCheck evictionCheck;
     private final ScriptCalls calls;
     private final ReplyParser parser;
     private final RedissonReleaseSignals signals;
@@ -59,6 +60,7 @@ public final class RedissonLockBackend implements LockBackend {
         this.closeClient = closeClient;
         this.executor = new ScriptExecutor(client, internals, name);
         this.acknowledgement = new ReplicaAcknowledgement(internals, executor);
+        this.evictionCheck = new EvictionCheck(internals, name);
         this.calls = new ScriptCalls(internals);
         this.parser = new ReplyParser(name);
         this.signals = new RedissonReleaseSignals(internals, calls, executor);
@@ -100,7 +102,9 @@ public final class RedissonLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        Object reply = acknowledgement.run(calls.acquire(request), Deadline.in(request.answerWithin()));
+        ScriptCall call = calls.acquire(request);
+        Object reply = acknowledgement.run(call, Deadline.in(request.answerWithin()));
+        evictionCheck.start(call.lockKey());
         return parser.acquisition(reply, request.name());
     }
 

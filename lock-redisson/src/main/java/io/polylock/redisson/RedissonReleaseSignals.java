@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
@@ -21,9 +24,17 @@ import java.util.function.Supplier;
  */
 final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
 
+    /** The backend leaves one of this many subscriptions of a client to the application. */
+    private static final int RESERVED_ONE_OF = 5;
+
+    /** Few, because each attempt opens a connection if the server is down. */
+    private static final int MOST_ATTEMPTS = 5;
+
     private final RedissonInternals internals;
     private final ScriptCalls calls;
     private final ScriptExecutor executor;
+    private final ChannelPermission permission;
+    private final AtomicBoolean warnedOfLimit = new AtomicBoolean();
 
     // guarded by channels
     private final Map<String, ReleaseChannel> channels = new HashMap<>();
@@ -33,6 +44,7 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
         this.internals = internals;
         this.calls = calls;
         this.executor = executor;
+        this.permission = new ChannelPermission(calls, executor);
     }
 
     @Override
@@ -40,23 +52,63 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
         Objects.requireNonNull(listener, "listener");
         Deadline deadline = Deadline.in(answerWithin);
         executor.connect(deadline);
+        permission.require(name, deadline);
+        long capacity = internals.subscriptionCapacity();
         ReleaseChannel channel;
         Subscriber subscriber;
         synchronized (channels) {
             if (closed) {
                 throw new IllegalStateException("the backend of " + executor.place() + " is closed");
             }
+            if (!channels.containsKey(calls.channel(name))) {
+                requireRoom(capacity - capacity / RESERVED_ONE_OF);
+            }
             channel = channels.computeIfAbsent(calls.channel(name), absent -> new ReleaseChannel(internals, absent));
             subscriber = channel.add(listener);
         }
         boolean confirmed = false;
         try {
-            executor.await(channel.subscribe(), deadline);
+            subscribe(channel, deadline);
             confirmed = true;
             return () -> remove(channel, subscriber);
         } finally {
             if (!confirmed) {
                 remove(channel, subscriber);
+            }
+        }
+    }
+
+    /** A subscription beyond its limit would wait inside Redisson, and hold back those to other channels. */
+    private void requireRoom(long limit) {
+        if (channels.size() < limit) {
+            return;
+        }
+        String message = executor.place() + " has release signals for " + limit
+                + " locks at a time, and further locks are polled; raise subscriptionsPerConnection";
+        if (warnedOfLimit.compareAndSet(false, true)) {
+            SafeLog.log(Level.WARNING, message);
+        }
+        throw new LockBackendException(Outcome.NOT_APPLIED, message);
+    }
+
+    /**
+     * Tries again if Redisson has waited for a connection in vain. Subscriptions that begin at the same time each ask the pool
+     * for a connection, although the one that the first of them got has room for all.
+     */
+    private void subscribe(ReleaseChannel channel, Deadline deadline) {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                executor.await(channel.subscribe(), deadline);
+                return;
+            } catch (LockBackendException e) {
+                if (!RedissonErrors.foundNoConnection(e)) {
+                    permission.subscriptionFailed();
+                    throw e;
+                }
+                if (attempt == MOST_ATTEMPTS || deadline.hasPassed()) {
+                    throw e;
+                }
+                executor.requireOpen();
             }
         }
     }

@@ -21,8 +21,8 @@ import org.redisson.api.BatchResult;
  *
  * <ol>
  *   <li>If the master is known to have replicas, the script and {@code WAIT} are sent together.
- *   <li>Otherwise the script is sent alone. Its reply contains the number of replicas. If there are any, step 1 follows; the
- *       script then finds the lease of its own owner and only renews it.
+ *   <li>Otherwise, or if the master does not have it in its cache, the script is sent alone. Its reply contains the number of
+ *       replicas. If there are any, step 1 follows; the script then finds the lease of its own owner and only renews it.
  *   <li>If no replica acknowledges in time, the outcome is unknown.
  * </ol>
  *
@@ -53,7 +53,13 @@ final class ReplicaAcknowledgement {
         }
         executor.connect(deadline);
         if (internals.hasReplicas(call.lockKey()) && permitsWait(call)) {
-            return runAcknowledged(call, deadline);
+            try {
+                return runAcknowledged(call, deadline);
+            } catch (LockBackendException e) {
+                if (!RedissonErrors.isUnknownScript(e)) {
+                    throw e;
+                }
+            }
         }
         Object reply = executor.run(call, deadline);
         if (!(parse(reply) instanceof LeaseReply lease)) {

@@ -44,7 +44,7 @@ final class ScriptCalls {
         return call(
                 LockScripts.RELEASE,
                 key,
-                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key)));
+                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS));
     }
 
     ScriptCall inspect(LockName name) {
@@ -57,7 +57,12 @@ final class ScriptCalls {
 
     ScriptCall revoke(LockName name) {
         String key = internals.key(name);
-        return call(LockScripts.REVOKE, key, List.of(publishCommand(key), RedissonKeys.channel(key)));
+        return call(LockScripts.REVOKE, key, List.of(publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS));
+    }
+
+    ScriptCall checkChannel(LockName name) {
+        String command = internals.isSharded() ? "ssubscribe" : "subscribe";
+        return call(LockScripts.CHECK_CHANNEL, name, List.of(command, channel(name), RedissonKeys.channel("\3")));
     }
 
     /** Reads a page of locks from a master. Has a key that is not used, because some services refuse scripts without keys. */

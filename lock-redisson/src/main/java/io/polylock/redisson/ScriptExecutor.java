@@ -48,11 +48,17 @@ final class ScriptExecutor implements AutoCloseable {
     /** The time that a repeated request needs, so that Redisson can still report that it was not written either. */
     private static final Duration LEAST_TIME = RedissonInternals.TIMER_DELAY.multipliedBy(2);
 
+    /** Limits the new connections to an address that keeps leading to a replica. */
+    private static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(1);
+
     private final RedissonClient client;
     private final RedissonInternals internals;
     private final LazyConnector connector;
     private final String place;
     private volatile boolean closed;
+
+    // guarded by this
+    private Deadline nextReconnect = Deadline.in(Duration.ZERO);
 
     /** The result of one script of several. */
     sealed interface Result {
@@ -231,13 +237,24 @@ final class ScriptExecutor implements AutoCloseable {
         } catch (LockBackendException e) {
             if (RedissonErrors.isMissingAnswer(e)) {
                 internals.breakSilentConnections(call.lockKey(), sent.parameters());
+            } else if (RedissonErrors.isFromReplica(e) && mayReconnect()) {
+                // waits, because the next request would take a connection before it is closed
+                Result unused = result(() -> await(internals.breakIdleConnections(call.lockKey()), deadline));
             }
             throw e;
         }
     }
 
+    private synchronized boolean mayReconnect() {
+        if (!nextReconnect.hasPassed()) {
+            return false;
+        }
+        nextReconnect = Deadline.in(RECONNECT_INTERVAL);
+        return true;
+    }
+
     /**
-     * Runs a script, and asks a replica to acknowledge what it wrote.
+     * Runs a script by its digest, and asks a replica to acknowledge what it wrote.
      *
      * @param replicaWithin the time limit for the replica
      */
@@ -245,8 +262,8 @@ final class ScriptExecutor implements AutoCloseable {
         RedissonInternals.Batch batch;
         try {
             // Redisson adds the time limit of the replica to that of the answer
-            batch = internals.sendTextInBatch(
-                    call, withoutRetries(deadline.minus(replicaWithin)).sync(1, replicaWithin));
+            batch = internals.sendDigests(
+                    List.of(call), withoutRetries(deadline.minus(replicaWithin)).sync(1, replicaWithin));
         } catch (RuntimeException e) {
             throw RedissonErrors.of(place, e);
         }

@@ -4,6 +4,7 @@ package io.polylock.redisson;
 import io.polylock.LockBackendException.Outcome;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.redisson.client.RedisAuthRequiredException;
@@ -34,10 +35,13 @@ final class ServerErrors {
 
     private static final Pattern CODE = Pattern.compile("^([A-Z]{2,})\\b");
 
+    private static final Meaning READ_ONLY = notApplied("is a read-only replica (READONLY)");
+    private static final Meaning MASTER_DOWN = notApplied("is a replica that has lost its master (MASTERDOWN)");
+
     private static final Map<Class<? extends RedisException>, Meaning> BY_TYPE = Map.of(
             RedisLoadingException.class, notApplied("is loading its data (LOADING)"),
-            RedisReadonlyException.class, notApplied("is a read-only replica (READONLY)"),
-            RedisMasterDownException.class, notApplied("is a replica that has lost its master (MASTERDOWN)"),
+            RedisReadonlyException.class, READ_ONLY,
+            RedisMasterDownException.class, MASTER_DOWN,
             RedisClusterDownException.class, notApplied("belongs to a cluster that is down (CLUSTERDOWN)"),
             RedisTryAgainException.class, notApplied("is moving the keys of this lock (TRYAGAIN)"),
             RedisNoReplicasException.class, notApplied("has too few replicas to accept writes (NOREPLICAS)"),
@@ -47,7 +51,7 @@ final class ServerErrors {
             RedisWrongPasswordException.class, refused("refused the user name or password (WRONGPASS)"));
 
     private static final Map<String, Meaning> BY_CODE = Map.of(
-            "READONLY", notApplied("is a read-only replica (READONLY)"),
+            "READONLY", READ_ONLY,
             "OOM", notApplied("has reached its maxmemory (OOM)"),
             "NOREPLICAS", notApplied("has too few replicas to accept writes (NOREPLICAS)"),
             "MISCONF", notApplied("accepts no writes because it cannot save its data (MISCONF)"));
@@ -85,6 +89,10 @@ final class ServerErrors {
                 .filter(known -> text.startsWith(known.getKey()))
                 .findFirst()
                 .map(Map.Entry::getValue);
+    }
+
+    static boolean isFromReplica(RedisException error) {
+        return meaning(error).filter(Set.of(READ_ONLY, MASTER_DOWN)::contains).isPresent();
     }
 
     /** The part of a message that comes from the server. Redisson appends the channel and the whole command. */

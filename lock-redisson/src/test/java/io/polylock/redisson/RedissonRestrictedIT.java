@@ -13,7 +13,6 @@ import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.RedisUser;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
@@ -147,16 +146,11 @@ class RedissonRestrictedIT {
                 .satisfies(failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
     }
 
-    /**
-     * The first run sends a digest that the server knows. The second run sends the text of the script, which is not permitted.
-     */
+    /** Only the second run of the script finds a lease, and reads its TTL, which is not permitted. */
     @Test
     void aRefusedAcknowledgementAfterAGrantIsAnUnknownOutcome() {
-        try (Service service = Service.without("-eval", "-script");
-                LockBackend admin = new RedissonFixture().open(address(service.master));
+        try (Service service = Service.without("-pttl");
                 RedissonLockBackend backend = RedissonLockBackend.of(service.client)) {
-            token(admin.tryAcquire(fresh("loaded")));
-
             assertThatExceptionOfType(LockBackendException.class)
                     .isThrownBy(() -> backend.tryAcquire(fresh("granted")))
                     .withMessageContaining("(NOPERM)")
