@@ -74,6 +74,12 @@
       <artifactId>spring-jdbc</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-context</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- another database, which is to be refused -->
     <dependency>
       <groupId>com.h2database</groupId>

@@ -114,7 +114,7 @@ final class ConnectionTemplate {
             return Optional.empty();
         }
         try {
-            return Optional.of(new BorrowedConnection(source.forOperations().getConnection()));
+            return Optional.of(borrowOnce());
         } catch (SQLException e) {
             return Optional.empty(); // the worker thread reports the cause
         }
@@ -127,7 +127,7 @@ final class ConnectionTemplate {
                 throw errors.dataSourceClosed();
             }
             try {
-                return new BorrowedConnection(source.forOperations().getConnection());
+                return borrowOnce();
             } catch (SQLTransientConnectionException e) {
                 if (deadline.hasPassed() || !source.pool().isConnecting(patience)) {
                     throw noConnection(e);
@@ -135,6 +135,22 @@ final class ConnectionTemplate {
             } catch (SQLException | RuntimeException e) {
                 throw noConnection(e);
             }
+        }
+    }
+
+    /**
+     * The pool of this backend fails as late as its validation only if an idle connection did not answer. A firewall has then probably
+     * dropped the others too, and validating each would take longer than a request may.
+     */
+    private BorrowedConnection borrowOnce() throws SQLException {
+        Deadline validation = Deadline.in(Duration.ofMillis(JdbcUrl.VALIDATION_TIMEOUT_MILLIS));
+        try {
+            return new BorrowedConnection(source.forOperations().getConnection());
+        } catch (SQLTransientConnectionException e) {
+            if (validation.hasPassed()) {
+                source.pool().replaceConnections();
+            }
+            throw e;
         }
     }
 
@@ -227,6 +243,7 @@ final class ConnectionTemplate {
             BorrowedConnection.limitWait(borrowed.connection(), pending.deadline());
             if (strategy == RetryStrategy.READ_WRITE && borrowed.isOnReadOnlyServer()) {
                 borrowed.markBroken(); // after a failover, only a new connection finds the new primary
+                source.pool().replaceConnections();
                 validateConnections(); // the pool may lend the closed connection once more
                 return false;
             }

@@ -63,7 +63,7 @@ final class IdleRowCleanup {
     private Batch deleteAfter(String name, Duration retention) {
         return executor.runOnUnreservedConnection(Deadline.in(BATCH_TIME_LIMIT), (connection, deadline) -> {
             try (Handle handle = JdbiHandles.open(connection)) {
-                return handle.createQuery(sql.deleteIdle())
+                return JdbiHandles.query(handle, sql.deleteIdle())
                         .bind("after", name)
                         .bind("limit", BATCH)
                         .bind("retention", TimeUnit.MICROSECONDS.convert(retention))

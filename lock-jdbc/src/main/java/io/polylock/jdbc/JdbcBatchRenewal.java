@@ -16,8 +16,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.statement.Query;
 
@@ -48,31 +50,28 @@ final class JdbcBatchRenewal implements BatchRenewal {
                 .map(LockRequest::answerWithin)
                 .min(Comparator.naturalOrder())
                 .orElse(Duration.ZERO));
-        Set<Integer> renewed;
+        Set<String> renewed;
         try {
             renewed = renew(requests, deadline);
         } catch (LockBackendException e) {
             return Collections.nCopies(requests.size(), new RenewResult.Failed(e));
         }
-        List<LockRequest> others = new ArrayList<>();
-        for (int i = 0; i < requests.size(); i++) {
-            if (!renewed.contains(i + 1)) {
-                others.add(requests.get(i));
-            }
-        }
+        List<LockRequest> others = requests.stream()
+                .filter(request -> !renewed.contains(key(request)))
+                .toList();
         // only a part of the time, because the validity of the renewed leases may end while they wait for their results
         Iterator<RenewResult> reasons =
                 findReasons(others, deadline.share(2, Duration.ZERO)).iterator();
         List<RenewResult> results = new ArrayList<>(requests.size());
-        while (results.size() < requests.size()) {
-            boolean isRenewed = renewed.contains(results.size() + 1);
+        for (LockRequest request : requests) {
+            boolean isRenewed = renewed.contains(key(request));
             results.add(isRenewed ? new RenewResult.Answered(Ownership.HELD) : reasons.next());
         }
         return results;
     }
 
-    /** Returns the positions of the renewed leases, beginning with 1. */
-    private Set<Integer> renew(List<LockRequest> requests, Deadline deadline) {
+    /** Returns the keys of the renewed leases. */
+    private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
         long quarter = deadline.remainingNanos() / 4;
         try {
             return renew(sql.renewAll(), requests, deadline);
@@ -85,7 +84,7 @@ final class JdbcBatchRenewal implements BatchRenewal {
         }
     }
 
-    private Set<Integer> renew(String statement, List<LockRequest> requests, Deadline deadline) {
+    private Set<String> renew(String statement, List<LockRequest> requests, Deadline deadline) {
         return executor.run(deadline, (connection, untilDeadline) -> {
             capabilities.check(connection);
             Deadline waitEnd = untilDeadline.share(4, Duration.ZERO).within(LONGEST_WAIT);
@@ -93,12 +92,16 @@ final class JdbcBatchRenewal implements BatchRenewal {
         });
     }
 
-    static Set<Integer> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd) {
+    static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
+            throws SQLException {
+        Map<String, Long> ttls =
+                requests.stream().collect(Collectors.toMap(JdbcBatchRenewal::key, LockRequest::ttlMicros, Math::max));
         try (Handle handle = JdbiHandles.open(connection)) {
-            return bind(handle.createQuery(statement), requests)
-                    .bind("ttls", requests.stream().map(LockRequest::ttlMicros).toArray(Long[]::new))
+            return query(handle, statement, requests)
+                    .bind("keys", ttls.keySet().toArray(String[]::new))
+                    .bind("ttls", ttls.values().stream().map(String::valueOf).toArray(String[]::new))
                     .bind("lockTimeout", LockSql.lockTimeout(waitEnd))
-                    .mapTo(Integer.class)
+                    .mapTo(String.class)
                     .set();
         }
     }
@@ -111,7 +114,9 @@ final class JdbcBatchRenewal implements BatchRenewal {
         try {
             return executor.run(deadline, (connection, untilDeadline) -> {
                 try (Handle handle = JdbiHandles.open(connection)) {
-                    return bind(handle.createQuery(sql.findOwners()), requests)
+                    return query(handle, sql.findOwners(), requests)
+                            .bind("owners", texts(requests, request -> request.owner()
+                                    .value()))
                             .map((row, context) -> reason(row))
                             .list();
                 }
@@ -128,9 +133,14 @@ final class JdbcBatchRenewal implements BatchRenewal {
         return new RenewResult.Answered(row.wasNull() ? Ownership.ABSENT : Ownership.OTHER_OWNER);
     }
 
-    private static Query bind(Query query, List<LockRequest> requests) {
-        return query.bind("names", texts(requests, request -> request.name().value()))
-                .bind("owners", texts(requests, request -> request.owner().value()));
+    /** The value of {@link SqlFragments#LEASE_KEY} for the lease of a request. */
+    static String key(LockRequest request) {
+        return request.owner().value() + " " + request.name().value();
+    }
+
+    private static Query query(Handle handle, String statement, List<LockRequest> requests) throws SQLException {
+        return JdbiHandles.query(handle, statement)
+                .bind("names", texts(requests, request -> request.name().value()));
     }
 
     private static String[] texts(List<LockRequest> requests, Function<LockRequest, String> text) {

@@ -87,7 +87,8 @@ public final class JdbcLockBackend implements LockBackend {
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
         Objects.requireNonNull(dataSource, "dataSource");
         Objects.requireNonNull(options, "options");
-        String server = "PostgreSQL (" + dataSource.getClass().getSimpleName() + ")";
+        String type = dataSource.getClass().getSimpleName();
+        String server = "PostgreSQL (" + (type.isEmpty() ? "DataSource" : type) + ")";
         return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server);
     }
 

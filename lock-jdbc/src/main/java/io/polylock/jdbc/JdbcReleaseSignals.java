@@ -22,8 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jdbi.v3.core.Handle;
-import org.jdbi.v3.core.statement.SqlStatement;
 
 /**
  * Release signals through the column {@code waiters} and NOTIFY. A waiting client is registered in the row of the lock. After a release
@@ -35,15 +33,26 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
     private static final Duration BACKGROUND_TIME_LIMIT = Duration.ofSeconds(2);
     private static final int CLIENT_ID_LENGTH = 16;
 
-    private final LockSql sql;
+    /** How long a change of the waiting clients may occupy a connection while the row is locked. */
+    private static final Duration ROW_WAIT = Duration.ofMillis(400);
+
+    private final NamedStatement register;
+    private final NamedStatement unregister;
     private final NamedStatement notifyNext;
     private final ServerCapabilities capabilities;
     private final PostgresErrors errors;
     private final OperationExecutor executor;
     private final SignalSubscriptions subscriptions = new SignalSubscriptions();
     private final Set<LockName> queuedNotifications = ConcurrentHashMap.newKeySet();
+
+    /** The locks whose rows lack the current id of this client. */
+    private final Set<LockName> unregistered = ConcurrentHashMap.newKeySet();
+
     private final NotificationListener listener;
     private final AtomicBoolean pollingLogged = new AtomicBoolean();
+
+    /** The result of {@link LockSql#register}. */
+    private record Registration(boolean held, boolean listening) {}
 
     JdbcReleaseSignals(
             ConnectionSource connectionSource,
@@ -51,7 +60,8 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
             ServerCapabilities capabilities,
             OperationExecutor executor,
             PostgresErrors errors) {
-        this.sql = sql;
+        this.register = NamedStatement.of(sql.register());
+        this.unregister = NamedStatement.of(sql.unregister());
         this.notifyNext = NamedStatement.of(sql.notifyNext());
         this.capabilities = capabilities;
         this.errors = errors;
@@ -95,9 +105,12 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
         return subscriptions.mark(lock.value());
     }
 
-    /** Marks the signals up to a position as followed by a request. */
+    /** Marks the signals up to a position as followed by a request, and repeats a failed registration, because the server answers. */
     void answered(LockName lock, SignalMark before) {
         subscriptions.answered(lock.value(), before);
+        if (unregistered.remove(lock)) {
+            executor.runInBackground(() -> listener.waiterId().ifPresent(id -> registerAgain(lock, id)));
+        }
     }
 
     /** Wakes the next waiter. To be called after the commit of the release, because until then others see the lock as held. */
@@ -145,21 +158,33 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
 
     /** Registers this client in the row of a lock, again if its id has changed meanwhile. Returns whether the lock is held. */
     private boolean register(LockName lock, String waiterId, Deadline deadline) {
-        boolean held = executor.runOnUnreservedConnection(deadline, (connection, untilDeadline) -> {
-            try (Handle handle = JdbiHandles.open(connection)) {
-                return bind(handle.createQuery(sql.register()), lock, untilDeadline)
-                        .bind("waiter", waiterId)
-                        .mapTo(Boolean.class)
-                        .one();
-            }
-        });
+        Registration registration = executor.runSubscription(deadline, (connection, untilDeadline) -> register.execute(
+                        connection,
+                        parameters(lock, waiterId, untilDeadline),
+                        row -> new Registration(row.getBoolean("held"), row.getBoolean("listening")))
+                .orElseThrow());
+        if (!registration.listening()) {
+            listener.reconnect(waiterId);
+        }
         Optional<String> current = listener.waiterId();
         boolean changed = current.isPresent() && !current.get().equals(waiterId);
-        return changed ? register(lock, current.get(), deadline) : held;
+        return changed ? register(lock, current.get(), deadline) : registration.held();
+    }
+
+    private void registerAgain(LockName lock, String waiterId) {
+        try {
+            if (!register(lock, waiterId, Deadline.in(BACKGROUND_TIME_LIMIT))) {
+                subscriptions.released(lock.value());
+            }
+        } catch (LockBackendException e) {
+            unregistered.add(lock);
+            SafeLog.log(Level.DEBUG, "this client is not registered as waiting for a lock", e);
+        }
     }
 
     private void unsubscribe(Subscriber subscriber) {
         Remaining remaining = subscriptions.remove(subscriber);
+        unregistered.removeIf(lock -> position(lock).isEmpty());
         Optional<String> waiterId = listener.waiterId();
         if (remaining == Remaining.OTHERS || waiterId.isEmpty()) {
             return;
@@ -177,23 +202,26 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
     private void unregister(LockName lock, String waiterId) {
         Deadline deadline = Deadline.in(BACKGROUND_TIME_LIMIT);
         try {
-            executor.run(deadline, (connection, untilDeadline) -> {
-                try (Handle handle = JdbiHandles.open(connection)) {
-                    return bind(handle.createUpdate(sql.unregister()), lock, untilDeadline)
-                            .bind("waiter", waiterId)
-                            .execute();
-                }
-            });
-            if (subscriptions.locks().contains(lock.value()) && !register(lock, waiterId, deadline)) {
-                subscriptions.released(lock.value());
-            }
+            executor.runSubscription(
+                    deadline,
+                    (connection, untilDeadline) ->
+                            unregister.execute(connection, parameters(lock, waiterId, untilDeadline), row -> true));
         } catch (LockBackendException e) {
             SafeLog.log(Level.DEBUG, "this client is still registered as waiting for a lock", e);
         }
+        if (position(lock).isPresent()) {
+            registerAgain(lock, waiterId);
+        }
     }
 
-    private static <S extends SqlStatement<S>> S bind(S statement, LockName lock, Deadline deadline) {
-        return statement.bind("name", lock.value()).bind("lockTimeout", LockSql.lockTimeout(deadline));
+    private static Map<String, Object> parameters(LockName lock, String waiterId, Deadline deadline) {
+        return Map.of(
+                "name",
+                lock.value(),
+                "waiter",
+                waiterId,
+                "lockTimeout",
+                LockSql.lockTimeout(deadline.within(ROW_WAIT)));
     }
 
     private final class NotificationHandler implements NotificationListener.Handler {
@@ -214,13 +242,7 @@ final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
         public void reconnected(String waiterId) {
             executor.validateConnections();
             executor.runInBackground(() -> {
-                for (String lock : subscriptions.locks()) {
-                    try {
-                        register(new LockName(lock), waiterId, Deadline.in(BACKGROUND_TIME_LIMIT));
-                    } catch (LockBackendException e) {
-                        SafeLog.log(Level.DEBUG, "this client is not registered as waiting for a lock", e);
-                    }
-                }
+                subscriptions.locks().forEach(lock -> registerAgain(new LockName(lock), waiterId));
                 subscriptions.gap(lock -> true);
             });
         }

@@ -20,6 +20,9 @@ import io.polylock.spi.Fencing;
  * <p>The server prepares each node of a plan and each function in it before the first row, even those that are not reached. On an idle
  * server that is most of the time of a statement, so the statements of each lease are short. Some rewrite the lease of another owner
  * unchanged, because RETURNING covers only updated rows.
+ *
+ * <p>Each scan of the table has its own condition on the name. A join is not enough: the server keeps the plan that it made for a small
+ * table, and that plan reads the whole index.
  */
 final class LockSql {
 
@@ -152,34 +155,33 @@ final class LockSql {
 
     /**
      * Renews several leases. If a row stays locked for longer than lockTimeout, none is renewed, and {@link #renewUnlocked} must follow.
-     * Parameters: names, owners, ttls, lockTimeout. Returns the position of each renewed lease in these arrays, beginning with 1. The
-     * settings are in a subquery, so that they are applied once and not for each row.
+     * Parameters: names, keys, ttls, lockTimeout. Returns the {@linkplain SqlFragments#LEASE_KEY key} of each renewed lease.
      */
     String renewAll() {
-        return """
-                UPDATE %1$s AS lock
-                SET expires_at = greatest(lock.expires_at, pg_catalog.clock_timestamp() + requested.ttl * interval '1 microsecond')
-                FROM %2$s
-                WHERE lock.name = requested.name AND lock.owner = requested.owner
-                  AND lock.expires_at > pg_catalog.clock_timestamp() AND (SELECT %3$s)
-                RETURNING requested.position
-                """
-                .formatted(table, SqlFragments.REQUESTED_RENEWALS, SqlFragments.SETTINGS);
+        return renewWhere(renewable());
     }
 
     /** As {@link #renewAll}, but skips locked rows. Takes longer and writes more, because it locks each row before it changes it. */
     String renewUnlocked() {
+        return renewWhere("name = ANY (array(SELECT name FROM %s WHERE %s FOR UPDATE SKIP LOCKED))"
+                .formatted(table, renewable()));
+    }
+
+    /** The settings are in a subquery, so that they are applied once and not for each row. */
+    private static String renewable() {
+        return "name = ANY (:names::pg_catalog.text[]) AND %s IS NOT NULL AND %s AND (SELECT %s)"
+                .formatted(SqlFragments.REQUESTED_TTL, SqlFragments.HELD, SqlFragments.SETTINGS);
+    }
+
+    private String renewWhere(String condition) {
         return """
-                WITH renewable AS MATERIALIZED (
-                  SELECT lock.name, requested.ttl, requested.position FROM %2$s JOIN %1$s AS lock USING (name, owner)
-                  WHERE lock.expires_at > pg_catalog.clock_timestamp() AND (SELECT %3$s)
-                  FOR UPDATE OF lock SKIP LOCKED)
-                UPDATE %1$s AS lock
-                SET expires_at = greatest(lock.expires_at, pg_catalog.clock_timestamp() + renewable.ttl * interval '1 microsecond')
-                FROM renewable WHERE lock.name = renewable.name
-                RETURNING renewable.position
+                WITH requested AS MATERIALIZED (
+                  SELECT pg_catalog.jsonb_object(:keys::pg_catalog.text[], :ttls::pg_catalog.text[]) AS ttls)
+                UPDATE %s SET expires_at = greatest(expires_at, pg_catalog.clock_timestamp() + %s * interval '1 microsecond')
+                WHERE %s
+                RETURNING %s
                 """
-                .formatted(table, SqlFragments.REQUESTED_RENEWALS, SqlFragments.SETTINGS);
+                .formatted(table, SqlFragments.REQUESTED_TTL, condition, SqlFragments.LEASE_KEY);
     }
 
     /**
@@ -188,12 +190,11 @@ final class LockSql {
      */
     String findOwners() {
         return """
-                SELECT lock.owner = requested.owner AS same_owner
+                SELECT (SELECT lock.owner = requested.owner FROM %s AS lock
+                        WHERE lock.name = requested.name AND lock.expires_at > pg_catalog.clock_timestamp()) AS same_owner
                 FROM ROWS FROM (
                   pg_catalog.unnest(:names::pg_catalog.text[]), pg_catalog.unnest(:owners::pg_catalog.text[]))
                   WITH ORDINALITY AS requested (name, owner, position)
-                LEFT JOIN %s AS lock
-                  ON lock.name = requested.name AND lock.owner IS NOT NULL AND lock.expires_at > pg_catalog.clock_timestamp()
                 WHERE pg_catalog.txid_current() > 0
                 ORDER BY requested.position
                 """
@@ -232,7 +233,7 @@ final class LockSql {
                 done AS (
                   UPDATE %1$s AS lock
                   SET owner = NULL, expires_at = pg_catalog.clock_timestamp(), waiters = %4$s
-                  FROM held WHERE lock.name = held.name
+                  FROM held WHERE lock.name = :name
                   RETURNING lock.name, lock.waiters),
                 notified AS (SELECT %5$s FROM done WHERE waiters IS NOT NULL)
                 SELECT %6$s, (SELECT pg_catalog.count(*) FROM notified) AS notified FROM held AS lock
@@ -247,7 +248,8 @@ final class LockSql {
     }
 
     /**
-     * Registers a waiting client, also for a lock without a row. Parameters: name, waiter, lockTimeout. Returns whether the lock is held.
+     * Registers a waiting client, also for a lock without a row. Parameters: name, waiter, lockTimeout. Returns held, and listening:
+     * whether the connection that receives the notifications of this client leads to this server.
      */
     String register() {
         return """
@@ -255,9 +257,14 @@ final class LockSql {
                 SELECT :name, '', 0, pg_catalog.clock_timestamp(), pg_catalog.clock_timestamp(), ARRAY[:waiter]
                 WHERE %3$s
                 ON CONFLICT (name) DO UPDATE SET waiters = %4$s || :waiter::pg_catalog.text
-                RETURNING %2$s AS held
+                RETURNING %2$s AS held, NOT pg_catalog.pg_try_advisory_xact_lock_shared(%5$s) AS listening
                 """
-                .formatted(table, SqlFragments.HELD, SqlFragments.SETTINGS, SqlFragments.WITHOUT_WAITER);
+                .formatted(
+                        table,
+                        SqlFragments.HELD,
+                        SqlFragments.WAITER_SETTINGS,
+                        SqlFragments.WITHOUT_WAITER,
+                        SqlFragments.advisoryLock(":waiter"));
     }
 
     /** Removes a waiting client. Parameters: name, waiter, lockTimeout. */
@@ -266,8 +273,9 @@ final class LockSql {
                 UPDATE %1$s AS lock
                 SET waiters = nullif(%3$s, '{}')
                 WHERE name = :name AND pg_catalog.cardinality(%3$s) < pg_catalog.cardinality(waiters) AND %2$s
+                RETURNING 1
                 """
-                .formatted(table, SqlFragments.SETTINGS, SqlFragments.WITHOUT_WAITER);
+                .formatted(table, SqlFragments.WAITER_SETTINGS, SqlFragments.WITHOUT_WAITER);
     }
 
     /** Notifies the next waiting client if the lock is free. Parameters: name, releaser, lockTimeout. */
@@ -298,11 +306,12 @@ final class LockSql {
                 batch AS MATERIALIZED (
                   SELECT name FROM %1$s WHERE name > :after ORDER BY name LIMIT :limit),
                 idle AS MATERIALIZED (
-                  SELECT lock.name, lock.ctid AS place FROM past, batch JOIN %1$s AS lock USING (name)
-                  WHERE lock.expires_at < past.moment AND lock.token < extract(epoch FROM past.moment) * 1000000
+                  SELECT lock.name FROM past, %1$s AS lock
+                  WHERE lock.name = ANY (array(SELECT name FROM batch))
+                    AND lock.expires_at < past.moment AND lock.token < extract(epoch FROM past.moment) * 1000000
                   FOR UPDATE OF lock SKIP LOCKED),
                 done AS (
-                  DELETE FROM %1$s AS lock USING idle WHERE lock.name = idle.name AND lock.ctid = idle.place
+                  DELETE FROM %1$s WHERE name = ANY (array(SELECT name FROM idle))
                   RETURNING 1)
                 SELECT (SELECT pg_catalog.count(*) FROM batch) AS read, (SELECT pg_catalog.max(name) FROM batch) AS last,
                        (SELECT pg_catalog.count(*) FROM done) AS deleted

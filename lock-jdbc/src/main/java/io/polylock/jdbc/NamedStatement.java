@@ -21,7 +21,11 @@ final class NamedStatement {
 
     private static final Pattern PARAMETER = Pattern.compile("(?<!:):([a-zA-Z]+)");
 
+    private static final String PREFIX =
+            PARAMETER.matcher(SessionSettings.PREFIX).replaceAll("?");
+
     private final String text;
+    private final String prefixedText;
     private final List<String> parameters;
 
     /** Converts a row. */
@@ -31,6 +35,7 @@ final class NamedStatement {
 
     private NamedStatement(String text, List<String> parameters) {
         this.text = text;
+        this.prefixedText = PREFIX + text;
         this.parameters = parameters;
     }
 
@@ -52,13 +57,23 @@ final class NamedStatement {
 
     <T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(text)) {
+        boolean prefixed = SessionSettings.needsPrefix(connection);
+        try (PreparedStatement statement = connection.prepareStatement(prefixed ? prefixedText : text)) {
             int index = 0;
-            for (String parameter : parameters) {
-                statement.setObject(++index, values.get(parameter));
+            if (prefixed) {
+                statement.setObject(++index, SessionSettings.typed(SessionSettings.tableTimeout(connection)));
             }
-            try (ResultSet row = statement.executeQuery()) {
-                StandbyWait.requireCompleted(statement);
+            for (String parameter : parameters) {
+                Object value = values.get(parameter);
+                statement.setObject(
+                        ++index, prefixed && value instanceof String string ? SessionSettings.typed(string) : value);
+            }
+            statement.execute();
+            StandbyWait.requireCompleted(statement);
+            if (prefixed) {
+                statement.getMoreResults();
+            }
+            try (ResultSet row = statement.getResultSet()) {
                 List<T> rows = new ArrayList<>(1);
                 while (row.next()) {
                     rows.add(reader.read(row));

@@ -28,6 +28,7 @@ final class NotificationListener implements AutoCloseable {
     private static final int IDLE_MILLIS = 15_000;
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+    private static final Duration CONNECT_WITHIN = Duration.ofSeconds(30);
     private static final long FIRST_PAUSE_MILLIS = 100;
     private static final long LONGEST_PAUSE_MILLIS = 5_000;
 
@@ -110,6 +111,15 @@ final class NotificationListener implements AutoCloseable {
         return waiterId.isCompletedExceptionally() ? Optional.empty() : Optional.ofNullable(waiterId.getNow(null));
     }
 
+    /** Replaces the connection if it still has this id. */
+    void reconnect(String staleId) {
+        Optional<BorrowedConnection> stale;
+        synchronized (this) {
+            stale = waiterId().filter(staleId::equals).flatMap(id -> connection);
+        }
+        stale.ifPresent(BorrowedConnection::abort);
+    }
+
     /** Ends the connection and its thread, without waiting for the server. */
     @Override
     public void close() {
@@ -138,16 +148,18 @@ final class NotificationListener implements AutoCloseable {
         reconnecting = false;
         long pause = FIRST_PAUSE_MILLIS;
         while (continues()) {
+            Deadline stable = Deadline.in(Duration.ofMillis(LONGEST_PAUSE_MILLIS));
             try {
                 listen();
                 // a subscription that began meanwhile is registered under the id of the closed connection
-                reconnecting = disconnected(new IllegalStateException("the connection for release signals was idle"));
+                reconnecting = disconnected(new SQLException("the connection for release signals was idle"));
                 pause = FIRST_PAUSE_MILLIS;
             } catch (SQLException | RuntimeException e) {
                 reconnecting |= disconnected(e);
                 if (pool.isClosed()) {
                     handler.dataSourceClosed();
                 }
+                pause = stable.hasPassed() ? FIRST_PAUSE_MILLIS : pause;
                 pause(pause);
                 pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
             }
@@ -160,13 +172,14 @@ final class NotificationListener implements AutoCloseable {
             return true;
         }
         thread = Optional.empty();
-        disconnected(new IllegalStateException("the connection for release signals is closed"));
+        disconnected(new SQLException("the connection for release signals is closed"));
         return false;
     }
 
     /** Listens until the connection breaks or there is no subscription. */
     private void listen() throws SQLException {
-        BorrowedConnection borrowed = new BorrowedConnection(dataSource.getConnection());
+        BorrowedConnection borrowed =
+                new BorrowedConnection(DirectConnection.openOrBorrow(dataSource, Deadline.in(CONNECT_WITHIN)));
         try {
             register(borrowed);
             borrowed.prepare(Deadline.in(ANSWER_WITHIN));
@@ -180,7 +193,7 @@ final class NotificationListener implements AutoCloseable {
             if (reconnecting) {
                 handler.reconnected(id);
             }
-            receive(session);
+            receive(borrowed);
             BorrowedConnection.execute(session, "SELECT pg_catalog.pg_advisory_unlock(" + advisoryLock + ")");
             BorrowedConnection.execute(session, "UNLISTEN " + channel(clientId));
         } catch (SQLException | RuntimeException | Error e) {
@@ -197,15 +210,17 @@ final class NotificationListener implements AutoCloseable {
         return errors.proxyBetween();
     }
 
-    private void receive(Connection session) throws SQLException {
-        PGConnection driver = session.unwrap(PGConnection.class);
+    private void receive(BorrowedConnection borrowed) throws SQLException {
+        PGConnection driver = borrowed.connection().unwrap(PGConnection.class);
         while (!isClosed()) {
             PGNotification[] notifications = driver.getNotifications(IDLE_MILLIS);
             if (notifications == null || notifications.length == 0) {
                 if (!handler.isNeeded()) {
                     return;
                 }
-                BorrowedConnection.execute(session, "SELECT 1"); // fails if the server is gone
+                if (borrowed.isOnReadOnlyServer()) { // fails if the server is gone
+                    throw new SQLException("the server has become read-only");
+                }
                 continue;
             }
             for (PGNotification each : notifications) {

@@ -52,6 +52,7 @@ final class OperationExecutor implements AutoCloseable {
     private final PostgresErrors errors;
     private final AcquireLimiter acquireLimiter;
     private final Semaphore permits;
+    private final Semaphore subscriptionPermits;
     private final ThreadPoolExecutor workers;
     private final ThreadPoolExecutor background;
     private volatile boolean closed;
@@ -62,6 +63,7 @@ final class OperationExecutor implements AutoCloseable {
         this.errors = errors;
         int concurrent = Math.max(1, Math.min(MAXIMUM_CONCURRENT, pool.size()));
         this.permits = new Semaphore(concurrent, true);
+        this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = new ThreadPoolExecutor(
                 0,
@@ -87,6 +89,16 @@ final class OperationExecutor implements AutoCloseable {
             return run(deadline, operation);
         } finally {
             acquireLimiter.leave();
+        }
+    }
+
+    /** Runs an operation that begins or ends a subscription. These use at most a quarter of the connections. */
+    <T> T runSubscription(Deadline deadline, Operation<T> operation) {
+        acquire(() -> subscriptionPermits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
+        try {
+            return runOnUnreservedConnection(deadline, operation);
+        } finally {
+            subscriptionPermits.release();
         }
     }
 
@@ -186,7 +198,7 @@ final class OperationExecutor implements AutoCloseable {
             });
         } catch (RejectedExecutionException | OutOfMemoryError e) {
             pending.permit().release();
-            throw errors.noConnection(e);
+            throw errors.noConnection(new SQLException("no thread was available", e));
         }
         return await(pending);
     }

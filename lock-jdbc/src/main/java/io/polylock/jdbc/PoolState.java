@@ -9,6 +9,8 @@ import io.polylock.internal.support.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -21,6 +23,8 @@ final class PoolState {
 
     /** A diagnosis stays valid for this time after the request that started it, for requests that end soon after. */
     private static final Duration DIAGNOSIS_PERIOD = Duration.ofSeconds(1);
+
+    private static final long UNWRAP_SECONDS = 2;
 
     private final Optional<HikariDataSource> hikari;
     private final Optional<Supplier<Optional<SQLException>>> ownPoolFailure;
@@ -35,16 +39,28 @@ final class PoolState {
         this.ownPoolFailure = ownPoolFailure;
     }
 
-    /** The state of an application's data source, which may be a pool, a wrapped pool, or no pool. */
+    /**
+     * The state of an application's data source, which may be a pool, a wrapped pool, or no pool. A wrapper is asked on a thread of the
+     * backend, as for each connection, because it may select another pool for the calling thread.
+     */
     static PoolState of(DataSource connections) {
+        Optional<HikariDataSource> hikari = connections instanceof HikariDataSource pool
+                ? Optional.of(pool)
+                : CompletableFuture.supplyAsync(
+                                () -> unwrap(connections, HikariDataSource.class),
+                                task -> DaemonThreads.create("polylock-jdbc", task)
+                                        .start())
+                        .completeOnTimeout(Optional.empty(), UNWRAP_SECONDS, TimeUnit.SECONDS)
+                        .join();
+        return new PoolState(hikari, Optional.empty());
+    }
+
+    /** The data source of a type behind a wrapper. Empty if there is none, or if the wrapper cannot tell. */
+    static <T extends DataSource> Optional<T> unwrap(DataSource wrapper, Class<T> type) {
         try {
-            return new PoolState(
-                    connections.isWrapperFor(HikariDataSource.class)
-                            ? Optional.of(connections.unwrap(HikariDataSource.class))
-                            : Optional.empty(),
-                    Optional.empty());
-        } catch (SQLException e) {
-            return new PoolState(Optional.empty(), Optional.empty());
+            return wrapper.isWrapperFor(type) ? Optional.of(wrapper.unwrap(type)) : Optional.empty();
+        } catch (SQLException | RuntimeException e) {
+            return Optional.empty();
         }
     }
 
@@ -66,6 +82,13 @@ final class PoolState {
 
     boolean isClosed() {
         return hikari.filter(HikariDataSource::isClosed).isPresent();
+    }
+
+    /** Lets the pool of this backend replace all its connections. Does nothing for other pools. */
+    void replaceConnections() {
+        if (ownPoolFailure.isPresent()) {
+            hikariState().ifPresent(HikariPoolMXBean::softEvictConnections);
+        }
     }
 
     /** Whether the pool of this backend has an idle connection. Always false for other pools. */

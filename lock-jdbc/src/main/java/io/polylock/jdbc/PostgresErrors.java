@@ -25,6 +25,13 @@ final class PostgresErrors {
     private static final String SHARED_STATEMENTS =
             "is probably behind a proxy that does not support prepared statements (add prepareThreshold=0 to the URL)";
 
+    /** The message of Spring's {@code AbstractRoutingDataSource} on a thread for which it has no target. */
+    private static final String NO_ROUTE = "Cannot determine target DataSource";
+
+    private static final String OWN_THREADS =
+            "; the backend connects on its own threads, so if the data source selects a database by the"
+                    + " calling thread, give it a default target or pass the data source of one database";
+
     /** The messages of PgBouncer about a login. It has the SQL state 08P01 for all its errors, and does not translate them. */
     private static final Pattern LOGIN_AT_PROXY =
             Pattern.compile("authentication failed|no such user|no such database");
@@ -92,7 +99,12 @@ final class PostgresErrors {
         if (sqlError(failure).filter(PostgresErrors::isRejectedLogin).isPresent()) {
             return refused("refused the login" + reason(failure), failure);
         }
-        return new LockBackendException(Outcome.NOT_APPLIED, "no connection to " + server + reason(failure), failure);
+        String message = "no connection to " + server + reason(failure);
+        if (failure instanceof RuntimeException && state.isEmpty()) {
+            return new LockBackendException(
+                    message.contains(NO_ROUTE) ? Outcome.REFUSED : Outcome.NOT_APPLIED, message + OWN_THREADS, failure);
+        }
+        return new LockBackendException(Outcome.NOT_APPLIED, message, failure);
     }
 
     /** Whether a proxy has rejected the login, or the driver has no password for it. */
@@ -251,6 +263,11 @@ final class PostgresErrors {
      */
     static boolean isLoginTimeout(SQLException e) {
         return PSQLState.CONNECTION_UNABLE_TO_CONNECT.getState().equals(e.getSQLState()) && e.getCause() == null;
+    }
+
+    /** Whether the credentials are wrong or missing, or the server has no connection left. */
+    static boolean isLoginDenied(SQLException e) {
+        return isRejectedLogin(e) || List.of("28000", "28P01", "53300").contains(String.valueOf(e.getSQLState()));
     }
 
     /** Whether the user lacks a right. */

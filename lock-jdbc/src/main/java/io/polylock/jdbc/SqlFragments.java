@@ -25,12 +25,21 @@ final class SqlFragments {
                  OR pg_catalog.set_config('synchronous_commit', 'on', true) IS NOT NULL)
             """;
 
-    /** The parameters of several renewals as rows: name, owner, ttl and position. */
-    static final String REQUESTED_RENEWALS =
+    /**
+     * Sets {@code lock_timeout}, and lets the commit wait for neither disk nor standby, so that requests for the lock do not wait for
+     * the row meanwhile. For changes of the waiting clients, which register again after a crash or a failover. Always true.
+     */
+    static final String WAITER_SETTINGS =
             """
-            ROWS FROM (pg_catalog.unnest(:names::pg_catalog.text[]), pg_catalog.unnest(:owners::pg_catalog.text[]),
-                       pg_catalog.unnest(:ttls::bigint[])) WITH ORDINALITY AS requested (name, owner, ttl, position)
+            pg_catalog.set_config('lock_timeout', :lockTimeout, true) IS NOT NULL
+            AND pg_catalog.set_config('synchronous_commit', 'off', true) IS NOT NULL
             """;
+
+    /** The key of the lease in a row, for the renewal of several leases. */
+    static final String LEASE_KEY = "(owner || ' ' || name)";
+
+    /** The TTL that a renewal of several leases requests for the lease in a row. Null if it is not one of them. */
+    static final String REQUESTED_TTL = "((SELECT ttls FROM requested) ->> " + LEASE_KEY + ")::bigint";
 
     /**
      * The waiting clients after the next one was moved to the end, where {@link #NOTIFY} finds it, and disconnected ones were removed.

@@ -23,7 +23,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -78,12 +78,15 @@ class JdbcBatchRenewalIT {
             execute(admin, "UPDATE public.polylock SET owner = NULL WHERE name = 'ending'");
 
             String statement = new LockSql(LockTable.of("public.polylock")).renewAll();
-            CompletableFuture<Set<Integer>> renewed = CompletableFuture.supplyAsync(
+            FutureTask<Set<String>> renewed = new FutureTask<>(
                     () -> JdbcBatchRenewal.renew(renewing, statement, leases, Deadline.in(Duration.ofMinutes(1))));
+            new Thread(renewed).start();
             Eventually.until(Duration.ofSeconds(20), () -> isAnyStatementWaiting(server));
             admin.commit();
 
-            assertThat(renewed.get(20, TimeUnit.SECONDS)).containsExactlyInAnyOrder(1, 3);
+            assertThat(renewed.get(20, TimeUnit.SECONDS))
+                    .containsExactlyInAnyOrder(
+                            JdbcBatchRenewal.key(leases.get(0)), JdbcBatchRenewal.key(leases.get(2)));
         }
     }
 

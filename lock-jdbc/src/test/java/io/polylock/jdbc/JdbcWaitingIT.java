@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -66,6 +67,22 @@ class JdbcWaitingIT {
     void anOperationIsOneStatement() throws SQLException {
         try (ServerProxy proxy = ServerProxy.to(server);
                 LockBackend backend = open(proxy.url())) {
+            cycle(backend);
+            proxy.forgetRequests();
+            for (int i = 0; i < 10; i++) {
+                cycle(backend);
+            }
+            assertThat(proxy.requests()).hasSize(30).containsOnly("UPDATE");
+        }
+    }
+
+    @Test
+    void anOperationOnAPoolOfTheApplicationIsOneRoundTrip() {
+        try (ServerProxy proxy = ServerProxy.to(server);
+                HikariDataSource pool = new HikariDataSource();
+                LockBackend backend = JdbcLockBackend.of(pool)) {
+            pool.setJdbcUrl(proxy.url() + "&stringtype=unspecified");
+            pool.setMaximumPoolSize(1);
             cycle(backend);
             proxy.forgetRequests();
             for (int i = 0; i < 10; i++) {

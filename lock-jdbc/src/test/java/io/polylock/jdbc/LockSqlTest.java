@@ -38,7 +38,8 @@ class LockSqlTest {
                 sql.register(),
                 sql.unregister(),
                 sql.notifyNext(),
-                sql.deleteIdle());
+                sql.deleteIdle(),
+                SessionSettings.PREFIX);
     }
 
     @Test

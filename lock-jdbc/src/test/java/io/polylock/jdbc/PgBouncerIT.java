@@ -2,11 +2,13 @@
 package io.polylock.jdbc;
 
 import static io.polylock.servers.testing.TestRequests.contended;
+import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
@@ -14,10 +16,13 @@ import io.polylock.LockManager;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.RenewResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -126,6 +131,33 @@ class PgBouncerIT {
                 assertThat(query(other, "SHOW enable_seqscan")).isEqualTo("on");
                 assertThat(query(other, "SHOW transaction_isolation")).isEqualTo("serializable");
                 assertThat(proxied.release(request)).isEqualTo(Ownership.HELD);
+            }
+        }
+    }
+
+    @Test
+    void requestsForALockedTableLeaveNoBlockedProcess() {
+        try (HikariDataSource pool = new HikariDataSource();
+                LockBackend own = open(url);
+                LockBackend foreign = JdbcLockBackend.of(pool);
+                Admin migration = Admin.of(server)) {
+            pool.setJdbcUrl(url);
+            for (LockBackend backend : List.of(own, foreign)) {
+                BatchRenewal batch = backend.feature(BatchRenewal.class).orElseThrow();
+                Inspection inspection = backend.feature(Inspection.class).orElseThrow();
+                assertThat(batch.renewAll(List.of(fresh("connect")))).hasSize(1);
+                LockRequest request = fresh("blocked").withAnswerWithin(Duration.ofMillis(200));
+                migration.run("BEGIN", "LOCK TABLE polylock");
+
+                failure(() -> backend.tryAcquire(request));
+                failure(() -> backend.release(request));
+                failure(() -> inspection.inspect(request.name(), request.answerWithin()));
+                assertThat(batch.renewAll(List.of(request))).hasOnlyElementsOfType(RenewResult.Failed.class);
+
+                Eventually.until(Duration.ofSeconds(5), () -> migration
+                        .ask("SELECT count(*) FROM pg_locks WHERE NOT granted")
+                        .equals("0"));
+                migration.run("COMMIT");
             }
         }
     }

@@ -56,8 +56,8 @@ record WrongStatement(String rule, String defect, String right, String wrong) {
                 new WrongStatement(
                         "REN-6",
                         "renews a batch by name alone",
-                        "lock.name = requested.name AND lock.owner = requested.owner",
-                        "lock.name = requested.name"),
+                        SqlFragments.LEASE_KEY,
+                        "(SELECT min(k) FROM requested, jsonb_object_keys(ttls) AS k WHERE substr(k, strpos(k, ' ') + 1) = name)"),
                 new WrongStatement(
                         "ACQ-4",
                         "gives a repeated request a new token",

@@ -84,6 +84,7 @@ final class PostgresRequestReader implements RequestReader {
 
     private static String command(List<String> statements) {
         return statements.stream()
+                .filter(statement -> !statement.startsWith("SELECT pg_catalog.set_config("))
                 .map(PostgresRequestReader::firstWord)
                 .filter(word -> !UPKEEP.contains(word))
                 .findFirst()
@@ -97,6 +98,7 @@ final class PostgresRequestReader implements RequestReader {
     private static boolean isWork(String statement) {
         return !UPKEEP.contains(firstWord(statement))
                 && !statement.equalsIgnoreCase("SELECT 1")
+                && !statement.startsWith("SELECT pg_catalog.pg_is_in_recovery()")
                 && !statement.equalsIgnoreCase("SELECT pg_backend_pid()")
                 && !statement.equalsIgnoreCase("SELECT pg_catalog.pg_backend_pid()");
     }
