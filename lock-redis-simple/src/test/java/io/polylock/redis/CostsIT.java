@@ -22,7 +22,7 @@ class CostsIT {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     @Test
-    void anUncontendedLockCostsTwoRequestsAndTenCommands() throws InterruptedException {
+    void anUncontendedLockCostsTwoRequestsAndElevenCommands() throws InterruptedException {
         try (RedisServer server = RedisServer.start();
                 ServerProxy proxy = ServerProxy.to(server);
                 LockManager locks = LockManager.open(proxy.url())) {
@@ -34,8 +34,8 @@ class CostsIT {
 
             long commands = commands(server) - before; // INFO adds a few commands
             assertThat(proxy.requests()).isEqualTo(Collections.nCopies(2 * CYCLES, "EVALSHA"));
-            // GET, TIME, GET, SET, SET and GET, DEL, LPOP, within two EVALSHA
-            assertThat(commands / CYCLES).isEqualTo(10);
+            // GET, TIME, GET, SET, SET and GET, PTTL, DEL, LPOP, within two EVALSHA
+            assertThat(commands / CYCLES).isEqualTo(11);
         }
     }
 

@@ -9,7 +9,8 @@ package io.polylock.redis.internal.script;
  *
  * <p><b>Companion key.</b> The string {@code token owner label}: the fencing token of the last grant, the first eight digits of its
  * owner token, and its label. It expires one hour (3,600,000 ms) after the lease, or after the server's clock has reached the
- * token, whichever is later. A renewal extends it by up to ten minutes more, so that most renewals write only the lock.
+ * token, whichever is later. A renewal extends it by up to ten minutes more, so that most renewals write only the lock. A lease
+ * that ends more than ten minutes early shortens it.
  *
  * <p><b>Waiting list.</b> The channels of the backends that wait for the lock. It is changed last and by {@code pcall}, because a
  * missing permission or a foreign value at its key must not change the reply about the lock. It expires with the lock, but not
@@ -228,6 +229,7 @@ public final class LockScripts {
             """
             local held = read(KEYS[1], '')
             if held and held ~= ARGV[1] and (ARGV[4] == '' or held ~= ARGV[4]) then
+              read(KEYS[1], '', 'getex')
               local left = redis.call('pttl', KEYS[1])
               if ARGV[7] then
                 add_waiter(ARGV[5], ARGV[6])
@@ -334,9 +336,29 @@ public final class LockScripts {
             """)
             .withLeaseReply(reply -> reply.equals(1L));
 
+    /**
+     * Deletes the lock, and gives the companion key the expiry of a lease that ends now, if that saves more than ten minutes. An
+     * error at the companion key does not change the reply about the lock.
+     */
+    private static final String DELETE = RETENTION
+            + """
+            local unused_ttl = redis.call('pttl', KEYS[1])
+            redis.call('del', KEYS[1])
+            if unused_ttl > 600000 and KEYS[2] then
+              pcall(function()
+                local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
+                if token then
+                  local time = redis.call('time')
+                  local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
+                  redis.call('pexpire', KEYS[2], string.format('%.0f', math.max(0, ahead) + retention))
+                end
+              end)
+            end
+            """;
+
     /*
      * Releases a lock and signals a waiting backend. Keeps the companion key.
-     * KEYS: 1 lock, 2 waiting list.
+     * KEYS: 1 lock, 2 companion, 3 waiting list. Only the first is required.
      * ARGV: 1 owner token; if this backend waits for the lock, also 2 its channel.
      * Returns 1 held and released, 2 the same but without permission to signal, 0 absent, -1 another owner.
      */
@@ -347,9 +369,9 @@ public final class LockScripts {
             if read(KEYS[1], '') ~= ARGV[1] then
               return read(KEYS[1], '', 'getex') and -1 or 0
             end
-            redis.call('del', KEYS[1])
-            return signal(KEYS[2], ARGV[2]) and 2 or 1
-            """);
+            """,
+            DELETE,
+            "return signal(KEYS[3], ARGV[2]) and 2 or 1");
 
     /*
      * Adds this backend to the waiting list.
@@ -382,6 +404,19 @@ public final class LockScripts {
             return 0
             """);
 
+    /*
+     * Publishes an empty message, unless the server is a replica.
+     * KEYS: 1 any key; it is not changed.
+     * ARGV: 1 channel of this backend.
+     * Returns the number of subscribers.
+     */
+    public static final Script PROBE_CHANNEL = Script.of(
+            READ,
+            """
+            read(KEYS[1], '', 'getex')
+            return redis.call('publish', ARGV[1], '')
+            """);
+
     /** Reads the holder of a lock, or returns from the script if the lock is free. */
     private static final String READ_HOLDER =
             """
@@ -410,10 +445,13 @@ public final class LockScripts {
             SIGNAL,
             READ_HOLDER,
             """
-            if held == 'string' then
-              redis.call('del', KEYS[1])
-              signal(KEYS[3])
+            if held ~= 'string' then
+              return found
             end
+            """,
+            DELETE,
+            """
+            signal(KEYS[3])
             return found
             """);
 

@@ -25,14 +25,12 @@ public final class Script {
     private final byte[] digest;
     private final Predicate<Object> leaseReply;
 
-    /** Tells whether a script needs its last key. */
-    enum LastKey {
-        REQUIRED,
-        OPTIONAL
-    }
-
-    /** A script with its keys and arguments. */
-    public record Call(Script script, List<String> keys, LastKey lastKey, List<String> arguments) {
+    /**
+     * A script with its keys and arguments.
+     *
+     * @param requiredKeys the number of keys that the script needs; it also works without the following ones
+     */
+    public record Call(Script script, List<String> keys, int requiredKeys, List<String> arguments) {
 
         /** The short form, for a server that has the script in its cache. */
         public CommandArguments byDigest() {
@@ -46,9 +44,9 @@ public final class Script {
 
         /** The same call without its last key, if that key is optional. */
         public Call withoutOptionalKey() {
-            return lastKey == LastKey.REQUIRED
+            return keys.size() == requiredKeys
                     ? this
-                    : new Call(script, keys.subList(0, keys.size() - 1), LastKey.REQUIRED, arguments);
+                    : new Call(script, keys.subList(0, keys.size() - 1), requiredKeys, arguments);
         }
 
         private CommandArguments command(Command command, byte[] textOrDigest) {
@@ -92,12 +90,12 @@ public final class Script {
     }
 
     public Call on(List<String> keys, List<String> arguments) {
-        return new Call(this, keys, LastKey.REQUIRED, arguments);
+        return new Call(this, keys, keys.size(), arguments);
     }
 
     /** A call that also works without its last key. */
     Call onOptionalLast(List<String> keys, List<String> arguments) {
-        return new Call(this, keys, LastKey.OPTIONAL, arguments);
+        return new Call(this, keys, keys.size() - 1, arguments);
     }
 
     public byte[] text() {

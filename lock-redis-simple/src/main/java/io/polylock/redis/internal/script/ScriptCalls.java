@@ -81,13 +81,19 @@ public final class ScriptCalls {
 
     public Script.Call release(LockRequest request, Optional<QueuePosition> position) {
         String owner = request.owner().value();
-        return LockScripts.RELEASE.onOptionalLast(
-                lockAndWaitingList(request.name()),
+        return new Script.Call(
+                LockScripts.RELEASE,
+                allKeys(request.name()),
+                1,
                 position.map(own -> List.of(owner, own.channel())).orElse(List.of(owner)));
     }
 
     public Script.Call watch(LockName name, String channel) {
         return LockScripts.ADD_WAITER.on(allKeys(name), List.of(channel));
+    }
+
+    public Script.Call probeChannel(String channel) {
+        return LockScripts.PROBE_CHANNEL.on(List.of(RedisKeys.incarnation()), List.of(channel));
     }
 
     public Script.Call passOn(LockName name) {
