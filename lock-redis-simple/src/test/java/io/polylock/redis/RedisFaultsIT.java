@@ -85,6 +85,8 @@ class RedisFaultsIT {
 
     @Test
     void everyOperationKeepsItsDeadlineIfTheServerHangs() {
+        // one connection, because an unused one is tested first, and then the operation is not sent
+        opened.client().ifPresent(client -> ((RedisClient) client).getPool().setMaxTotal(1));
         LockRequest held = fresh(NAME);
         token(backend.tryAcquire(held));
         List<Runnable> operations = List.of(

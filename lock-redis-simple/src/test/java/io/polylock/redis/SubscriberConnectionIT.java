@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The detection of a broken subscriber connection that was not closed. */
@@ -97,6 +98,16 @@ class SubscriberConnectionIT {
         until(Duration.ofSeconds(10), () -> gaps.get() == 1);
         until(ANSWER_WITHIN, () -> redis.publish(CHANNEL, "x") == 1);
         until(ANSWER_WITHIN, () -> released.get() > 0);
+    }
+
+    @Test
+    void checksAConnectionThatReplacedABrokenOne() {
+        connection.subscribe("lock", Deadline.in(ANSWER_WITHIN));
+        RedisCommands.ask(server, Command.CLIENT, "KILL", "TYPE", "pubsub");
+        until(ANSWER_WITHIN, () -> gaps.get() == 1);
+        long before = subscribes();
+
+        until(ANSWER_WITHIN, () -> subscribes() > before);
     }
 
     @Test

@@ -3,11 +3,13 @@ package io.polylock.servers;
 
 import io.polylock.tck.FaultProxy;
 import io.polylock.tck.RequestReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -18,12 +20,19 @@ public final class ServerProxy implements AutoCloseable {
 
     private final FaultProxy faults;
     private final IntFunction<String> urlAt;
-    private final List<String> requests;
+    private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final AtomicInteger drops = new AtomicInteger();
+    private volatile IntSupplier serverPort;
 
-    private ServerProxy(FaultProxy faults, IntFunction<String> urlAt, List<String> requests) {
-        this.faults = faults;
+    private ServerProxy(
+            ServerSocket socket,
+            IntSupplier port,
+            IntFunction<String> urlAt,
+            Function<Consumer<String>, RequestReader> reader) {
+        this.serverPort = port;
         this.urlAt = urlAt;
-        this.requests = requests;
+        this.faults = FaultProxy.on(
+                socket, () -> LocalPort.address(serverPort.getAsInt()), () -> droppable(reader.apply(requests::add)));
     }
 
     /** Opens a proxy for a server, which need not run yet. The proxy ends the TLS of the client. */
@@ -45,14 +54,23 @@ public final class ServerProxy implements AutoCloseable {
             IntSupplier port,
             IntFunction<String> urlAt,
             Function<Consumer<String>, RequestReader> reader) {
-        List<String> requests = new CopyOnWriteArrayList<>();
         try {
-            FaultProxy faults = FaultProxy.on(
-                    listening.open(), () -> LocalPort.address(port.getAsInt()), () -> reader.apply(requests::add));
-            return new ServerProxy(faults, urlAt, requests);
+            return new ServerProxy(listening.open(), port, urlAt, reader);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private RequestReader droppable(RequestReader reader) {
+        int dropsBefore = drops.get();
+        return (in, request) -> {
+            ByteArrayOutputStream read = new ByteArrayOutputStream();
+            RequestReader.Kind kind = reader.read(in, read);
+            if (drops.get() == dropsBefore) {
+                read.writeTo(request);
+            }
+            return kind;
+        };
     }
 
     private interface Listening {
@@ -62,6 +80,16 @@ public final class ServerProxy implements AutoCloseable {
     /** The proxy that breaks the connections. */
     public FaultProxy faults() {
         return faults;
+    }
+
+    /** Drops all further requests on the open connections without closing them, as a firewall does. New connections work. */
+    public void dropSilently() {
+        drops.incrementAndGet();
+    }
+
+    /** Leads new connections to another server, as a changed DNS record does. Open connections keep their server. */
+    public void redirectTo(RedisServer server) {
+        serverPort = server::port;
     }
 
     /** The URL for clients, with the password of the server if there is one. */

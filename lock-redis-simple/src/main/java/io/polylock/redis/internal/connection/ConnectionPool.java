@@ -6,6 +6,9 @@ import io.polylock.internal.support.Deadline;
 /** A pool of connections to one Redis server. Thread-safe. */
 public interface ConnectionPool extends AutoCloseable {
 
+    /** A connection that was idle for longer may be broken. It is the shortest {@code timeout} after which Redis closes one. */
+    long LONG_IDLE_NANOS = 1_000_000_000;
+
     /**
      * Takes a connection out of the pool, or opens one.
      *
@@ -18,6 +21,11 @@ public interface ConnectionPool extends AutoCloseable {
 
     /** Closes a borrowed connection that may have unread replies, without waiting for the server. */
     void discard(RedisConnection connection);
+
+    /** Closes a borrowed connection on which the server has refused a subscription, which is no sign of a failover. */
+    default void discardRefused(RedisConnection connection) {
+        discard(connection);
+    }
 
     /** Closes the idle connections, because one to the same server has just failed and they are probably broken too. */
     void discardIdle(RedisConnection failed);

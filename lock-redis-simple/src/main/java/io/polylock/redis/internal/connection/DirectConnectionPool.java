@@ -28,9 +28,6 @@ public final class DirectConnectionPool implements ConnectionPool {
     /** Firewalls and servers drop idle connections. A request on a dropped one has an unknown outcome. */
     private static final long LONGEST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** The shortest {@code timeout} after which Redis closes an idle connection. */
-    private static final long MAY_BE_CLOSED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private final String place;
     private final BackendUrl.Host address;
     private final ConnectionSettings settings;
@@ -63,10 +60,14 @@ public final class DirectConnectionPool implements ConnectionPool {
             return System.nanoTime() - sinceNanos > LONGEST_IDLE_NANOS;
         }
 
+        boolean isLongIdle() {
+            return System.nanoTime() - sinceNanos > LONG_IDLE_NANOS;
+        }
+
         /** An idle connection is readable only if the server or a proxy has closed it. Finding that out takes 1 ms and no request. */
         boolean wasClosed() {
             try {
-                return System.nanoTime() - sinceNanos > MAY_BE_CLOSED_NANOS && connection.awaitReadable(1);
+                return isLongIdle() && connection.awaitReadable(1);
             } catch (IOException reset) {
                 return true;
             }
@@ -117,9 +118,18 @@ public final class DirectConnectionPool implements ConnectionPool {
         permits.release();
     }
 
+    /**
+     * Also closes the connections that were idle for long, because a firewall may have dropped them together with this one, and
+     * each would cost a request. The others stay, so that a slow server does not get many new connections.
+     */
     @Override
     public void discard(RedisConnection connection) {
         connection.abort();
+        for (Idle each : idle.toArray(Idle[]::new)) {
+            if (each.isLongIdle() && idle.remove(each)) {
+                each.connection.abort();
+            }
+        }
         permits.release();
     }
 
@@ -136,6 +146,23 @@ public final class DirectConnectionPool implements ConnectionPool {
                     place()
                             + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
         }
+    }
+
+    /** Returns whether the connection for the next request is closed or too old, so that the server may have restarted. */
+    public boolean hasLostContact() {
+        Idle last = idle.peekFirst();
+        if (last == null || !last.isLongIdle() || !idle.remove(last)) {
+            return false;
+        }
+        if (last.isTooOld() || last.wasClosed()) {
+            last.connection.abort();
+            return true;
+        }
+        idle.addFirst(last);
+        if (closed) {
+            discardIdle();
+        }
+        return false;
     }
 
     private void discardIdle() {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -32,6 +33,7 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     private final Pool<Connection> pool;
     private final ThreadPoolExecutor workers;
+    private final IdleCheck idleCheck = new IdleCheck();
 
     /** The number of requests that are borrowing a connection at the moment. */
     private final AtomicInteger borrowers = new AtomicInteger();
@@ -51,12 +53,30 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
+        SharedRedisConnection connection = borrowUnchecked(deadline);
+        IdleCheck.Result result = idleCheck.run(connection, deadline);
+        if (result == IdleCheck.Result.USABLE) {
+            return connection;
+        }
+        discard(connection);
+        if (deadline.hasPassed()) {
+            throw RedisErrors.noConnection(place(), new TimeoutException());
+        }
+        if (result == IdleCheck.Result.BROKEN) {
+            // the other idle connections are probably broken too, and there is no time to test each
+            Object unused =
+                    mapErrors(deadline, () -> awaitWorker(deadline, Executors.callable(pool::clear, pool), late -> {}));
+        }
+        return borrowUnchecked(deadline);
+    }
+
+    private SharedRedisConnection borrowUnchecked(Deadline deadline) {
         Connection connection = borrowFromClient(deadline);
         boolean borrowed = false;
         try {
             // after the connection was borrowed, so that the size of the pool limits how many requests read the
             // identity at a time
-            RedisConnection shared =
+            SharedRedisConnection shared =
                     new SharedRedisConnection(connection, identity(deadline).database(), place(), deadline);
             borrowed = true;
             return shared;
@@ -76,6 +96,7 @@ public final class JedisConnectionPool implements ConnectionPool {
             discard(connection);
             return;
         }
+        idleCheck.used(connection.connection());
         if (!shared.isReusable()) {
             discard(connection);
         } else if (pool.getTestOnReturn()) {
@@ -141,7 +162,10 @@ public final class JedisConnectionPool implements ConnectionPool {
     private ServerIdentity readIdentity() throws Exception {
         PooledObject<Connection> connection = pool.getFactory().makeObject();
         try {
-            return ServerIdentity.of(connection.getObject(), place());
+            long start = System.nanoTime();
+            ServerIdentity read = ServerIdentity.of(connection.getObject(), place());
+            idleCheck.roundTripEnded(start);
+            return read;
         } finally {
             pool.getFactory().destroyObject(connection);
         }

@@ -66,9 +66,7 @@ final class SharedRedisConnection implements RedisConnection {
     @Override
     public void send(CommandArguments command) {
         if (state == State.UNUSED) {
-            state = State.UNVERIFIED;
-            database.ifPresent(number -> connection.sendCommand(new CommandArguments(Command.SELECT).add(number)));
-            connection.sendCommand(new CommandArguments(Command.PING).add(pingText));
+            sendSelectAndPing();
         }
         connection.sendCommand(command);
     }
@@ -109,6 +107,23 @@ final class SharedRedisConnection implements RedisConnection {
     /** Restores the timeout that the application had set. */
     void restoreTimeout() {
         connection.setSoTimeout(soTimeout);
+    }
+
+    /** Sends SELECT and PING in a round trip of their own. Returns false if the connection is not fit for a request. */
+    boolean verifyInAdvance() {
+        sendSelectAndPing();
+        Object selected = database.isPresent() ? readReplyOrError() : ReplyValues.NOTHING;
+        if (isPingText(readReplyOrError())) {
+            requireSelected(selected);
+            state = State.VERIFIED;
+        }
+        return state == State.VERIFIED;
+    }
+
+    private void sendSelectAndPing() {
+        state = State.UNVERIFIED;
+        database.ifPresent(number -> connection.sendCommand(new CommandArguments(Command.SELECT).add(number)));
+        connection.sendCommand(new CommandArguments(Command.PING).add(pingText));
     }
 
     /** Reads the replies to SELECT and PING. */

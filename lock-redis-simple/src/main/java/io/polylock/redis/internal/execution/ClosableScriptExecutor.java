@@ -57,6 +57,11 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     }
 
     @Override
+    public void setLossListener(Runnable listener) {
+        executor.setLossListener(listener);
+    }
+
+    @Override
     public String place() {
         return executor.place();
     }

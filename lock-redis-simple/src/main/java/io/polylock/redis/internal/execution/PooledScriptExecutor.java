@@ -41,6 +41,8 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     /** The scripts that were sent as text before, so that the server probably has them in its cache. */
     private final Set<Script> cached = ConcurrentHashMap.newKeySet();
 
+    private volatile Runnable lossListener = () -> {};
+
     /**
      * Creates an executor without connecting.
      *
@@ -143,6 +145,11 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     }
 
     @Override
+    public void setLossListener(Runnable listener) {
+        lossListener = listener;
+    }
+
+    @Override
     public String place() {
         return pool.place();
     }
@@ -215,6 +222,7 @@ public final class PooledScriptExecutor implements ScriptExecutor {
                 pool.release(connection);
             } else {
                 pool.discard(connection);
+                lossListener.run();
             }
         }
     }

@@ -32,6 +32,12 @@ public interface ScriptExecutor extends AutoCloseable {
     /** Runs several scripts in as few round trips as possible. The results are in the order of the calls. */
     List<Result> runAll(List<Script.Call> calls, Deadline deadline);
 
+    /**
+     * Sets the listener for connections that broke, were silent or led to a replica. It must return quickly. Only an executor with
+     * one pool of connections calls it.
+     */
+    default void setLossListener(Runnable listener) {}
+
     /** The address of the server, for messages. */
     String place();
 

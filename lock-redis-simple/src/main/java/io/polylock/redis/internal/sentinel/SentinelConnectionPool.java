@@ -4,6 +4,7 @@ package io.polylock.redis.internal.sentinel;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.connection.ConnectionPool;
+import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.ReplyValues;
@@ -27,7 +28,7 @@ import redis.clients.jedis.exceptions.JedisException;
 public final class SentinelConnectionPool implements ConnectionPool {
 
     private final MasterLocator locator;
-    private final Function<Host, ConnectionPool> poolFactory;
+    private final Function<Host, DirectConnectionPool> poolFactory;
 
     // guarded by this
     private Optional<Server> current = Optional.empty();
@@ -37,12 +38,12 @@ public final class SentinelConnectionPool implements ConnectionPool {
     private static final class Server {
 
         private final Host address;
-        private final ConnectionPool pool;
+        private final DirectConnectionPool pool;
         private final Set<MasterConnection> borrowed = ConcurrentHashMap.newKeySet();
         private volatile boolean replaced;
         private volatile boolean verified;
 
-        Server(Host address, ConnectionPool pool) {
+        Server(Host address, DirectConnectionPool pool) {
             this.address = address;
             this.pool = pool;
         }
@@ -95,7 +96,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
      *
      * @param poolFactory creates the pool of one server
      */
-    public SentinelConnectionPool(MasterLocator locator, Function<Host, ConnectionPool> poolFactory) {
+    public SentinelConnectionPool(MasterLocator locator, Function<Host, DirectConnectionPool> poolFactory) {
         this.locator = locator;
         this.poolFactory = poolFactory;
         locator.addListener(this::replaceUnless);
@@ -103,6 +104,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
+        current().filter(known -> known.pool.hasLostContact()).ifPresent(known -> locator.suspect(known.address));
         Server server = server(locator.master(deadline));
         try {
             return borrow(server, deadline);
@@ -131,10 +133,15 @@ public final class SentinelConnectionPool implements ConnectionPool {
     /** Suspects the master, because a connection is discarded after a request without a reply, or after the error of a replica. */
     @Override
     public void discard(RedisConnection connection) {
+        discardRefused(connection);
+        locator.suspect(((MasterConnection) connection).server.address);
+    }
+
+    @Override
+    public void discardRefused(RedisConnection connection) {
         MasterConnection borrowed = (MasterConnection) connection;
         borrowed.server.borrowed.remove(borrowed);
         borrowed.server.pool.discard(borrowed.connection);
-        locator.suspect(borrowed.server.address);
     }
 
     @Override
@@ -146,11 +153,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public void failIfServerExpectsTls(Deadline deadline) {
-        Optional<Server> server;
-        synchronized (this) {
-            server = current;
-        }
-        server.ifPresent(each -> each.pool.failIfServerExpectsTls(deadline));
+        current().ifPresent(each -> each.pool.failIfServerExpectsTls(deadline));
     }
 
     @Override
@@ -209,6 +212,10 @@ public final class SentinelConnectionPool implements ConnectionPool {
             }
             throw e;
         }
+    }
+
+    private synchronized Optional<Server> current() {
+        return current;
     }
 
     private synchronized Server server(Host found) {

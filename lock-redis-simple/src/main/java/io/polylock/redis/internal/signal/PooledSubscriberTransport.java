@@ -6,6 +6,7 @@ import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import java.util.function.Consumer;
 import redis.clients.jedis.JedisPubSub;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Subscribes on a connection of a pool. The connection is closed afterwards, not returned. */
 public final class PooledSubscriberTransport implements SubscriberTransport {
@@ -19,12 +20,16 @@ public final class PooledSubscriberTransport implements SubscriberTransport {
     @Override
     public void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort) {
         RedisConnection connection = pool.borrow(deadline);
+        Consumer<RedisConnection> discard = pool::discard;
         try {
             connection.setDeadline(RedisConnection.NO_DEADLINE);
             abort.accept(connection::abort);
             subscriber.proceed(connection.connection(), channel);
+        } catch (JedisDataException refusal) {
+            discard = pool::discardRefused;
+            throw refusal;
         } finally {
-            pool.discard(connection);
+            discard.accept(connection);
         }
     }
 

@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.SafeLog;
@@ -48,6 +49,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         this.replies = new ReplyParser(keys);
         this.executor = executor;
         this.subscriber = factory.create("polylock:" + UUID.randomUUID(), scheduler, new MessageListener());
+        executor.setLossListener(subscriber::suspect);
     }
 
     @Override
@@ -134,6 +136,19 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         @Override
         public void gap(Predicate<String> locks) {
             subscriptions.gap(locks);
+        }
+
+        @Override
+        public boolean isUnsubscribed(String channel, Deadline deadline) {
+            try {
+                return executor.runOnUnreservedConnection(calls.probeChannel(channel), deadline)
+                        .equals(0L);
+            } catch (LockBackendException e) {
+                if (e.outcome() != Outcome.REFUSED) {
+                    subscriber.suspect(); // repeats the check, because a failover may be in progress
+                }
+                return false;
+            }
         }
 
         @Override

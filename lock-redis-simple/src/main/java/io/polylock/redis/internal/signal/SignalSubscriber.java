@@ -23,6 +23,11 @@ public interface SignalSubscriber extends AutoCloseable {
 
         /** The keys of the locks that calls of this backend wait for. */
         Set<String> waitedFor();
+
+        /** Returns whether the server that receives the requests has no subscriber of a channel. May send a request. */
+        default boolean isUnsubscribed(String channel, Deadline deadline) {
+            return false;
+        }
     }
 
     /** Creates a subscriber. */
@@ -46,6 +51,9 @@ public interface SignalSubscriber extends AutoCloseable {
      * @throws io.polylock.LockBackendException if it did not in time, or refused
      */
     void subscribe(String lock, Deadline deadline);
+
+    /** Reports that a connection for requests was lost, so that the subscriptions may be lost too. Returns at once. */
+    default void suspect() {}
 
     /** Ends the subscriptions without waiting for a server. */
     @Override

@@ -22,7 +22,8 @@ import redis.clients.jedis.JedisPubSub;
  *
  * <ol>
  *   <li>the first call that waits for a lock opens the connection, and a thread that reads from it;
- *   <li>while calls wait, a connection without traffic is checked by another SUBSCRIBE, and closed if the server does not answer;
+ *   <li>while calls wait, a connection that has no traffic or is suspected is checked. It is closed if its server does not answer
+ *       another SUBSCRIBE, or if the requests go to another server now;
  *   <li>a connection that broke is opened again after a pause, as long as calls wait. Their listeners are told about the gap.
  * </ol>
  *
@@ -96,6 +97,11 @@ public final class SubscriberConnection implements SignalSubscriber {
         } catch (InterruptedException e) {
             throw RedisErrors.interrupted(transport.place(), e);
         }
+    }
+
+    @Override
+    public synchronized void suspect() {
+        current.ifPresent(Subscription::suspect);
     }
 
     @Override
@@ -175,7 +181,7 @@ public final class SubscriberConnection implements SignalSubscriber {
         }
         if (isNeeded()) {
             try {
-                connect();
+                Subscription unused = open();
             } catch (RuntimeException | Error noThread) {
                 after(Duration.ofMillis(LONGEST_PAUSE_MILLIS), this::reconnect);
             }
@@ -216,6 +222,8 @@ public final class SubscriberConnection implements SignalSubscriber {
 
         // guarded by the SubscriberConnection
         private boolean checked;
+        private boolean suspected;
+        private boolean awaitsAnswer;
         private Future<?> nextCheck = CompletableFuture.completedFuture(null);
 
         @Override
@@ -230,6 +238,9 @@ public final class SubscriberConnection implements SignalSubscriber {
 
         @Override
         public void onMessage(String name, String lock) {
+            if (lock.isEmpty()) {
+                return; // the message of a check, which is no answer to its SUBSCRIBE
+            }
             lastTrafficNanos = System.nanoTime();
             if (isCurrent(this)) {
                 listener.released(lock);
@@ -253,16 +264,26 @@ public final class SubscriberConnection implements SignalSubscriber {
             }
         }
 
+        /** Checks the connection now, or after a check in progress, or when the next call waits. */
+        void suspect() {
+            suspected = true;
+            if (checked && !awaitsAnswer) {
+                checkAfter(Duration.ZERO, this::check);
+            }
+        }
+
         private void checkAfter(Duration pause, Runnable check) {
             synchronized (SubscriberConnection.this) {
+                nextCheck.cancel(false);
                 nextCheck = schedule(pause, check);
             }
         }
 
         private void check() {
             long before = lastTrafficNanos;
-            Duration left = timeouts.idle.minusNanos(System.nanoTime() - before);
             synchronized (SubscriberConnection.this) {
+                Duration left = suspected ? Duration.ZERO : timeouts.idle.minusNanos(System.nanoTime() - before);
+                awaitsAnswer = false;
                 checked = isCurrent(this) && isNeeded();
                 if (!checked) {
                     return;
@@ -271,8 +292,13 @@ public final class SubscriberConnection implements SignalSubscriber {
                     checkAfter(left.toNanos() > 0 ? left : timeouts.answer, this::check);
                     return;
                 }
+                suspected = false;
+                awaitsAnswer = true;
             }
             subscribeAgain(before);
+            if (isCurrent(this) && listener.isUnsubscribed(channel, Deadline.in(timeouts.answer))) {
+                endSilent(this);
+            }
         }
 
         /** Uses SUBSCRIBE instead of PING, because it needs no other permission and proves that the subscription still exists. */

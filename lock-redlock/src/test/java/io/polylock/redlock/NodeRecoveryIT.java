@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redlock;
+
+import static io.polylock.servers.testing.RecordingSignalListener.watch;
+import static io.polylock.servers.testing.TestRequests.failure;
+import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.redis.RedisLockBackendFactory;
+import io.polylock.servers.RedisQuorum;
+import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A quorum behind a firewall that drops the connections to all nodes. */
+@Tag("setup")
+class NodeRecoveryIT {
+
+    @Test
+    void requestsAndSignalsRecoverFromSilentlyDroppedConnections() {
+        try (RedisQuorum servers = RedisQuorum.start(3);
+                ServerProxy first = ServerProxy.to(servers.servers().get(0));
+                ServerProxy second = ServerProxy.to(servers.servers().get(1));
+                ServerProxy third = ServerProxy.to(servers.servers().get(2));
+                RedlockBackend backend = RedlockBackend.of(
+                        List.of(node(first), node(second), node(third)),
+                        RedlockOptions.DEFAULTS.withNodeDeadline(Duration.ofSeconds(2)))) {
+            backend.initialise(Duration.ofSeconds(20));
+            LockRequest held = fresh("job");
+            token(backend.tryAcquire(held));
+            RecordingSignalListener listener = new RecordingSignalListener();
+            watch(backend, "job", listener);
+
+            List.of(first, second, third).forEach(ServerProxy::dropSilently);
+            failure(() -> backend.renew(held));
+
+            assertThat(listener.awaitGap()).as("subscribed again").isTrue();
+            backend.release(held);
+            assertThat(listener.awaitRelease()).isTrue();
+        }
+    }
+
+    private static LockBackend node(ServerProxy proxy) {
+        return new RedisLockBackendFactory().open(BackendUrl.parse(proxy.url()));
+    }
+}
