@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Sends a request to several nodes at the same time and collects the answers. Thread-safe.
@@ -56,7 +57,7 @@ final class Fanout {
         default void answeredLate(QuorumNode node, Optional<T> answer) {}
     }
 
-    private record Sent<T>(QuorumNode node, Pending<T> pending, long atNanos) {}
+    private record Sent<T>(QuorumNode node, Pending<T> pending, long atNanos, Optional<NodeHealth> health) {}
 
     /**
      * Sends a request, and returns when its result is decided or the time limit ends.
@@ -64,8 +65,24 @@ final class Fanout {
      * @param within the time limit for answers that can change the result
      */
     <T> void send(List<QuorumNode> nodes, Duration within, Request<T> request) {
+        send(nodes, within, request, node -> Optional.of(node.health()));
+    }
+
+    /**
+     * Sends a request that says nothing about the health of the nodes, so that its failure affects no other request. It must run
+     * on worker threads, because late answers are not read.
+     */
+    <T> void sendUnrecorded(List<QuorumNode> nodes, Duration within, Request<T> request) {
+        send(nodes, within, request, node -> Optional.empty());
+    }
+
+    private <T> void send(
+            List<QuorumNode> nodes,
+            Duration within,
+            Request<T> request,
+            Function<QuorumNode, Optional<NodeHealth>> health) {
         long start = clock.nanoTime();
-        List<Sent<T>> open = sendToAll(nodes, start, request);
+        List<Sent<T>> open = sendToAll(nodes, start, request, health);
         long wait = FIRST_WAIT_NANOS;
         while (!open.isEmpty() && !request.isDecided()) {
             long left = within.toNanos() - (clock.nanoTime() - start);
@@ -84,15 +101,16 @@ final class Fanout {
         }
     }
 
-    private static <T> List<Sent<T>> sendToAll(List<QuorumNode> nodes, long now, Request<T> request) {
+    private static <T> List<Sent<T>> sendToAll(
+            List<QuorumNode> nodes, long now, Request<T> request, Function<QuorumNode, Optional<NodeHealth>> health) {
         List<Sent<T>> sent = new ArrayList<>(nodes.size());
         boolean anySlow = false;
         for (QuorumNode node : nodes) {
             try {
-                sent.add(new Sent<>(node, request.send(node), now));
+                sent.add(new Sent<>(node, request.send(node), now, health.apply(node)));
                 anySlow |= node.health().isSlow();
             } catch (RuntimeException e) {
-                fail(node, e, now, request);
+                fail(node, health.apply(node), e, now, request);
             }
         }
         if (anySlow) {
@@ -116,22 +134,27 @@ final class Fanout {
         try {
             answer = sent.pending.answer(Duration.ofNanos(nanos));
         } catch (RuntimeException e) {
-            fail(sent.node, e, sent.atNanos, request);
+            fail(sent.node, sent.health, e, sent.atNanos, request);
             return true;
         }
         if (answer.isEmpty()) {
-            sent.node.health().markSlow();
+            sent.health.ifPresent(NodeHealth::markSlow);
             return false;
         }
-        sent.node.health().markFast();
-        sent.node.health().answered();
+        sent.health.ifPresent(NodeHealth::markFast);
+        sent.health.ifPresent(NodeHealth::answered);
         request.answered(sent.node, answer.get());
         return true;
     }
 
-    private static <T> void fail(QuorumNode node, RuntimeException cause, long sentAtNanos, Request<T> request) {
+    private static <T> void fail(
+            QuorumNode node,
+            Optional<NodeHealth> health,
+            RuntimeException cause,
+            long sentAtNanos,
+            Request<T> request) {
         LockBackendException failure = asBackendException(node, cause);
-        node.health().failed(failure, sentAtNanos);
+        health.ifPresent(each -> each.failed(failure, sentAtNanos));
         request.failed(node, failure);
     }
 
@@ -139,7 +162,9 @@ final class Fanout {
         QuorumNode node = sent.node;
         request.pending(node);
         request.failed(node, new LockBackendException(Outcome.UNKNOWN, node.name() + " has not answered yet"));
-        node.runInBackground(() -> awaitLateAnswer(sent, request));
+        if (sent.health.isPresent()) {
+            node.runInBackground(() -> awaitLateAnswer(sent, request));
+        }
     }
 
     private static <T> void awaitLateAnswer(Sent<T> sent, Request<T> request) {

@@ -36,6 +36,10 @@ final class Quorum {
         return rules;
     }
 
+    Duration nodeDeadline() {
+        return nodeDeadline;
+    }
+
     /** How many nodes a lock needs. */
     int majority() {
         return rules.majority();

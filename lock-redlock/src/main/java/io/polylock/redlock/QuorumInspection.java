@@ -2,29 +2,34 @@
 package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Deadline;
+import io.polylock.redlock.HolderCount.Report;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
+import io.polylock.spi.QuorumMember;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
- * Shows and revokes the locks of a quorum. A lock has a holder if a majority of the nodes reports the same one. Thread-safe.
+ * Shows and revokes the locks of a quorum. A lock has a holder if a majority of the nodes reports the same one. It is
+ * free if no owner can have a majority. Otherwise the request fails. Thread-safe.
  *
  * <p>{@link #list} reads the locks of one node after the other, and shows those that a majority holds. It leaves out nodes that
  * do not answer, and ends when so many nodes are read that they share one with every majority, because then no lock is missing.
  */
 final class QuorumInspection implements Inspection {
+
+    private static final Duration LEAST_TIME_LIMIT = Duration.ofMillis(1);
+    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(1).toNanos();
+    private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(128).toNanos();
 
     private final Quorum quorum;
     private final Fanout fanout;
@@ -36,19 +41,69 @@ final class QuorumInspection implements Inspection {
         this.requireOpen = requireOpen;
     }
 
+    /** Asks again if the answers leave the holder open, because an acquisition or a release may have reached only some nodes. */
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
-        return query(name, answerWithin, (node, left) -> node.inspect(name, left));
+        Deadline deadline = Deadline.in(answerWithin);
+        Deadline lastStart = deadline.share(2, Duration.ZERO);
+        for (long pause = FIRST_PAUSE_NANOS; ; pause *= 2) {
+            NodeFailures failures = new NodeFailures();
+            HolderCount count = query(deadline, failures, (node, left) -> node.inspect(name, left));
+            if (!count.hasMajorityOfReports()) {
+                throw quorum.unavailable("lock '" + name + "'", 0, failures);
+            }
+            disregardNewNodes(count, deadline, failures);
+            if (!count.isUnknown()) {
+                return count.holder();
+            }
+            if (pause > Math.min(LONGEST_PAUSE_NANOS, lastStart.remainingNanos())) {
+                throw quorum.unavailable(
+                        "whether lock '" + name + "' is held is unknown: some nodes have it, and a holder",
+                        0,
+                        failures);
+            }
+            LockSupport.parkNanos(pause);
+        }
     }
 
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
-        return query(name, answerWithin, (node, left) -> node.revoke(name, left));
+        Deadline deadline = Deadline.in(answerWithin);
+        NodeFailures failures = new NodeFailures();
+        HolderCount count = query(deadline, failures, (node, left) -> node.revoke(name, left));
+        // the outcome is unknown after a revocation on one node, because that may end a lease
+        int applied = count.isHeldOnAnyNode() ? quorum.majority() : 0;
+        if (!count.hasMajorityOfReports()) {
+            throw quorum.unavailable("lock '" + name + "'", applied, failures);
+        }
+        disregardNewNodes(count, deadline, failures);
+        if (count.isUnknown()) {
+            throw quorum.unavailable(
+                    "lock '" + name
+                            + "' is free now, but whether it was held is unknown: some nodes had it, and a holder",
+                    applied,
+                    failures);
+        }
+        return count.holder();
     }
 
+    /** Begins no further inspection after half of the remaining time, and leaves the other locks to the next page. */
     @Override
     public Page list(Optional<String> after, int limit, Duration answerWithin) {
         requireOpen.run();
+        Deadline deadline = Deadline.in(answerWithin);
+        ListRemainder remainder =
+                after.flatMap(ListRemainder::parse).orElseGet(() -> listOneNode(after, limit, deadline));
+        Deadline lastStart = deadline.share(2, Duration.ZERO);
+        List<Holder> holders = new ArrayList<>();
+        int done = 0;
+        while (done < remainder.names().size() && (done == 0 || !lastStart.hasPassed())) {
+            inspect(remainder.names().get(done++), remaining(deadline)).ifPresent(holders::add);
+        }
+        return new Page(holders, remainder.cursorAfter(done));
+    }
+
+    private ListRemainder listOneNode(Optional<String> after, int limit, Deadline deadline) {
         int nodes = quorum.nodes().size();
         Position position = Position.parse(after, nodes);
         NodeFailures failures = new NodeFailures();
@@ -58,21 +113,18 @@ final class QuorumInspection implements Inspection {
                     throw node.leaveOut();
                 }
                 Optional<String> within = node.number() == position.node ? position.within : Optional.empty();
-                Page page = node.call(() -> inspection(node).list(within, limit, answerWithin));
-                return new Page(heldByMajority(page, answerWithin), next(page, node.number(), position.done));
+                // a node that does not answer must leave time for the next one
+                Duration share = remaining(deadline.share(2, Duration.ZERO));
+                Page page = node.call(() -> inspection(node).list(within, limit, share));
+                List<LockName> names = page.holders().stream()
+                        .flatMap(seen -> lockName(seen).stream())
+                        .toList();
+                return new ListRemainder(names, next(page, node.number(), position.done));
             } catch (LockBackendException e) {
                 failures.add(node, e);
             }
         }
         throw quorum.unavailable("listing all locks", 0, failures);
-    }
-
-    private List<Holder> heldByMajority(Page page, Duration answerWithin) {
-        List<Holder> holders = new ArrayList<>();
-        for (Holder seen : page.holders()) {
-            lockName(seen).flatMap(name -> inspect(name, answerWithin)).ifPresent(holders::add);
-        }
-        return holders;
     }
 
     private Optional<String> next(Page page, int node, int done) {
@@ -124,57 +176,56 @@ final class QuorumInspection implements Inspection {
         }
     }
 
-    private Optional<Holder> query(
-            LockName name, Duration answerWithin, BiFunction<Inspection, Duration, Optional<Holder>> request) {
+    /**
+     * Unless a majority reports the same holder and token, waits for the other nodes too: an eighth of the time if their answers
+     * would decide, and otherwise at most one node deadline. {@link Fanout} doubles both. A node that hangs leaves time to ask again.
+     */
+    private HolderCount query(
+            Deadline deadline, NodeFailures failures, BiFunction<Inspection, Duration, Optional<Holder>> request) {
         requireOpen.run();
-        NodeFailures failures = new NodeFailures();
-        List<QuorumNode> nodes = quorum.available(failures::add);
-        QuorumQuery<Optional<Holder>> query = new QuorumQuery<>(
-                node -> node.inspectionRequests().start(answerWithin, left -> request.apply(inspection(node), left)),
-                answers -> holder(answers).isPresent(),
+        Duration within = remaining(deadline);
+        Deadline forDecision = deadline.share(8, Duration.ZERO);
+        Deadline forAll = forDecision.within(quorum.nodeDeadline());
+        QuorumQuery<Report> query = new QuorumQuery<>(
+                node -> node.inspectionRequests()
+                        .start(within, left -> new Report(node, request.apply(inspection(node), left))),
+                reports -> {
+                    HolderCount count = new HolderCount(quorum, reports);
+                    boolean isComplete = count.holder()
+                            .filter(holder -> holder.fencingToken().isPresent())
+                            .isPresent();
+                    Deadline forOthers = count.isUnknown() ? forDecision : forAll;
+                    return isComplete || (count.hasMajorityOfReports() && forOthers.hasPassed());
+                },
                 failures);
-        fanout.send(nodes, answerWithin, query);
-        if (query.answers().size() < quorum.majority()) {
-            throw quorum.unavailable("lock '" + name + "'", 0, failures);
+        fanout.send(quorum.available(failures::add), within, query);
+        return new HolderCount(quorum, query.answers());
+    }
+
+    /** If a minority has the lock, nodes that have lost their data may have been the rest of its majority. */
+    private void disregardNewNodes(HolderCount count, Deadline deadline, NodeFailures failures) {
+        for (QuorumNode node : count.isHeldOnAnyNode() ? count.reportingNodes() : List.<QuorumNode>of()) {
+            try {
+                if (count.isFree()) {
+                    node.backend().feature(QuorumMember.class).ifPresent(member -> requireOldData(member, deadline));
+                }
+            } catch (LockBackendException e) {
+                failures.add(node, e);
+                count.disregard(node);
+            }
         }
-        return holder(query.answers());
     }
 
-    private Optional<Holder> holder(List<Optional<Holder>> answers) {
-        Map<String, List<Holder>> byOwner =
-                answers.stream().flatMap(Optional::stream).collect(Collectors.groupingBy(Holder::ownerHint));
-        return byOwner.values().stream()
-                .filter(same -> same.size() >= quorum.majority())
-                .findFirst()
-                .map(this::merge);
+    private void requireOldData(QuorumMember node, Deadline deadline) {
+        Duration age =
+                node.memory(remaining(deadline.within(quorum.nodeDeadline()))).age();
+        if (age.compareTo(quorum.rules().quarantine()) < 0) {
+            throw new LockBackendException(Outcome.NOT_APPLIED, "it is new or has lost its data");
+        }
     }
 
-    /** The remaining time is the one until no majority holds the lock any more. */
-    private Holder merge(List<Holder> same) {
-        Holder first = same.get(0);
-        List<Duration> remaining = same.stream()
-                .flatMap(holder -> holder.remaining().stream())
-                .sorted(Comparator.reverseOrder())
-                .toList();
-        return new Holder(
-                first.name(),
-                first.ownerHint(),
-                same.stream().flatMap(holder -> holder.label().stream()).findFirst(),
-                remaining.size() < quorum.majority()
-                        ? Optional.empty()
-                        : Optional.of(remaining.get(quorum.majority() - 1)),
-                token(same));
-    }
-
-    /** The token that a majority has stored. A single node may have stored one that was never confirmed. */
-    private OptionalLong token(List<Holder> same) {
-        Map<Long, Long> counts = same.stream()
-                .flatMap(holder -> holder.fencingToken().stream().boxed())
-                .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
-        return counts.entrySet().stream()
-                .filter(each -> each.getValue() >= quorum.majority())
-                .mapToLong(Map.Entry::getKey)
-                .findFirst();
+    private static Duration remaining(Deadline deadline) {
+        return Duration.ofNanos(Math.max(LEAST_TIME_LIMIT.toNanos(), deadline.remainingNanos()));
     }
 
     private static Inspection inspection(QuorumNode node) {

@@ -36,6 +36,7 @@ final class QuorumNode {
     private final Optional<SplitPhase> splitPhase;
     private final BlockingNodeAdapter blockingRequests;
     private final BlockingNodeAdapter inspectionRequests;
+    private final BlockingNodeAdapter subscriptionRequests;
     private final Executor background;
 
     QuorumNode(
@@ -56,6 +57,8 @@ final class QuorumNode {
         this.blockingRequests = new BlockingNodeAdapter(backend, name, workers.lane("node-" + number, threads), clock);
         this.inspectionRequests =
                 new BlockingNodeAdapter(backend, name, workers.lane("inspect-" + number, FEW_THREADS), clock);
+        this.subscriptionRequests =
+                new BlockingNodeAdapter(backend, name, workers.lane("subscribe-" + number, FEW_THREADS), clock);
         this.background = workers.lane("late-" + number, FEW_THREADS);
     }
 
@@ -93,9 +96,12 @@ final class QuorumNode {
         return blockingRequests;
     }
 
-    /**
-     * Sends all other requests, such as subscriptions and inspection, on threads of their own, so that no lease waits for them.
-     */
+    /** Subscribes on threads of their own, so that no request waits for a subscription. */
+    BlockingNodeAdapter subscriptionRequests() {
+        return subscriptionRequests;
+    }
+
+    /** Sends all other requests, such as inspection, on threads of their own, so that no lease waits for them. */
     BlockingNodeAdapter inspectionRequests() {
         return inspectionRequests;
     }

@@ -48,11 +48,11 @@ final class QuorumReleaseSignals implements ReleaseSignals {
         List<QuorumNode> nodes = quorum.available(failures::add);
         PhaseTimeouts.Phase phase = quorum.phases(answerWithin).next();
         QuorumQuery<Subscription> query = new QuorumQuery<>(
-                node -> node.inspectionRequests()
+                node -> node.subscriptionRequests()
                         .start(phase.answerWithin(), left -> subscription.subscribe(node, name, left)),
                 confirmed -> confirmed.size() >= quorum.majority(),
                 failures);
-        fanout.send(nodes, phase.total(), query);
+        fanout.sendUnrecorded(nodes, phase.total(), query);
         if (query.answers().size() < quorum.majority()) {
             subscription.close();
             throw quorum.unavailable("a subscription to lock '" + name + "'", 0, failures);
