@@ -159,7 +159,7 @@ class RedissonAssumptionsIT {
         others.removeAll(Set.of("evalsha", "ping", "info"));
         assertThat(others)
                 .as("commands other than those of the scripts")
-                .isSubsetOf("type", "time", "get", "set", "hset", "pexpire", "hdel", "publish");
+                .isSubsetOf("type", "time", "get", "set", "hset", "pexpire", "hdel", "pttl", "publish");
     }
 
     /** This is why {@link ReleaseChannel} subscribes again after a cancellation. */
