@@ -31,7 +31,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 class TransferServiceIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final int CLIENTS = 24;
+    private static final int CLIENTS = 200;
+    private static final int PAIRS = 5;
 
     private static final List<ServiceProcess> PROCESSES = new ArrayList<>();
     private static Optional<TestDatabase> started = Optional.empty();
@@ -50,9 +51,8 @@ class TransferServiceIT {
     private static void startProcess() {
         PROCESSES.add(ServiceProcess.start(List.of(
                 "spring.datasource.url=" + database().url(),
-                // TransactionalCaller would otherwise occupy a connection while it waits for the lock.
-                "spring.datasource.connection-fetch=lazy",
-                "polylock.ttl=5s",
+                // A test suspends the first process for longer than its TTL. The others have the default.
+                "polylock.ttl=" + (PROCESSES.isEmpty() ? "10s" : "30s"),
                 "nightly.cron=* * * * * *",
                 "nightly.lock-at-least-for=0s",
                 "nightly.lock-at-most-for=5s",
@@ -84,8 +84,10 @@ class TransferServiceIT {
 
     @Test
     void concurrentTransfersLoseNoUpdate() throws Exception {
-        database().openAccount(21, 10_000);
-        database().openAccount(22, 10_000);
+        for (int pair = 0; pair < PAIRS; pair++) {
+            database().openAccount(100 + pair, 10_000);
+            database().openAccount(200 + pair, 10_000);
+        }
         List<Callable<Integer>> requests = IntStream.range(0, 2_000)
                 .<Callable<Integer>>mapToObj(number -> () -> sendOneOfMany(number))
                 .toList();
@@ -97,16 +99,26 @@ class TransferServiceIT {
         } finally {
             clients.shutdownNow();
         }
-        assertThat(balance(21)).isEqualTo(9_000);
-        assertThat(balance(22)).isEqualTo(11_000);
+        for (int pair = 0; pair < PAIRS; pair++) {
+            assertThat(balance(100 + pair)).isEqualTo(9_800);
+            assertThat(balance(200 + pair)).isEqualTo(10_200);
+        }
     }
 
-    /** Three of four transfers go from account 21 to 22 and the others back; half of each have a caller with a transaction. */
+    /**
+     * Three of four transfers go in one direction. Those of the first process have a caller with a transaction. With 40 clients
+     * for each lock a wait can time out, so the client sends its transfer again after status 409.
+     */
     private static int sendOneOfMany(int number) throws Exception {
         ServiceProcess process = PROCESSES.get(number % PROCESSES.size());
-        String path = number % 2 == 0 ? "/transfers" : "/transfers/in-transaction";
-        String transfer = number / 2 % 4 == 0 ? transfer(22, 21) : transfer(21, 22);
-        return await(process.post(path, transfer)).statusCode();
+        String path = number % PROCESSES.size() == 0 ? "/transfers/in-transaction" : "/transfers";
+        int pair = number % PAIRS;
+        String transfer = number % 4 == 0 ? transfer(200 + pair, 100 + pair) : transfer(100 + pair, 200 + pair);
+        int status = 409;
+        for (int attempt = 0; attempt < 10 && status == 409; attempt++) {
+            status = await(process.post(path, transfer)).statusCode();
+        }
+        return status;
     }
 
     @Test
