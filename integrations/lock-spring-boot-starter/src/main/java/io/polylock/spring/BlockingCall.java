@@ -75,7 +75,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         }
         Object result;
         try {
-            transactions.refreshEntities(call.method());
+            transactions.refreshEntities(call);
             acquired.requireHeld();
             result = thread.run(call, all);
         } catch (Throwable failure) {

@@ -18,9 +18,8 @@ record CallLeases(List<Lease> all) {
 
     Lease only() {
         if (all.size() > 1) {
-            throw new IllegalStateException(
-                    "this @Locked method holds several locks: name one of them, as in CurrentLease.get(\""
-                            + all.get(0).lockName() + "\")");
+            throw new IllegalStateException("this @Locked method holds several locks: name one of them, as in get(\""
+                    + all.get(0).lockName() + "\")");
         }
         return all.get(0);
     }

@@ -18,12 +18,12 @@ final class EntityManagers {
 
     private EntityManagers() {}
 
-    static void refresh(LockedMethod method, OneTimeWarnings warnings) {
+    static void refresh(LockedCall call, OneTimeWarnings warnings) {
         for (EntityManager entityManager : open(ofThread()).toList()) {
             hibernate(entityManager)
                     .ifPresentOrElse(
-                            session -> session.refresh(method, warnings),
-                            () -> warnings.warn("@Locked can refresh entities only with Hibernate, so " + method
+                            session -> session.refresh(call, warnings),
+                            () -> warnings.warn("@Locked can refresh entities only with Hibernate, so " + call.method()
                                     + " may get some that were loaded before its lock: " + REMEDY));
         }
     }
@@ -47,6 +47,14 @@ final class EntityManagers {
     }
 
     private static Stream<EntityManager> open(Stream<EntityManagerHolder> holders) {
-        return holders.map(EntityManagerHolder::getEntityManager).filter(EntityManager::isOpen);
+        return holders.flatMap(EntityManagers::ofHolder).filter(EntityManager::isOpen);
+    }
+
+    private static Stream<EntityManager> ofHolder(EntityManagerHolder holder) {
+        try {
+            return Stream.of(holder.getEntityManager());
+        } catch (IllegalStateException statelessSession) {
+            return Stream.empty();
+        }
     }
 }

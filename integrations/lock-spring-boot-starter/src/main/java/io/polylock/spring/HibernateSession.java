@@ -3,13 +3,19 @@ package io.polylock.spring;
 
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityNotFoundException;
+import java.time.temporal.ChronoUnit;
+import java.time.temporal.Temporal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.hibernate.FlushMode;
 import org.hibernate.UnresolvableObjectException;
+import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /** The entities of one Hibernate session. Uses Hibernate's SPI, because JPA cannot list them. */
@@ -29,23 +35,28 @@ record HibernateSession(SessionImplementor session) {
 
     /**
      * Reads all entities again. They stay managed, because the caller may pass them to the method or use them after it. If one has
-     * pending changes, all are only compared with the database, because a refresh cascades and would drop those changes.
+     * pending changes, all are only compared with the database, because a refresh cascades and would drop those changes. The same
+     * holds if the method gets a collection of an entity, which a refresh would replace.
      *
      * @throws OptimisticLockingFailureException if that comparison finds an outdated entity
      */
-    void refresh(LockedMethod method, OneTimeWarnings warnings) {
+    void refresh(LockedCall call, OneTimeWarnings warnings) {
+        LockedMethod method = call.method();
         List<Map.Entry<Object, EntityEntry>> entities =
                 List.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries());
         if (entities.size() > MANY_ENTITIES) {
             warnings.warn("@Locked reads more than " + MANY_ENTITIES + " entities again before each call of " + method
                     + ", because they were loaded before its lock: " + EntityManagers.REMEDY);
         }
-        if (entities.isEmpty() || !session.isDirty()) {
+        boolean getsCollection =
+                Stream.of(call.invocation().getArguments()).anyMatch(PersistentCollection.class::isInstance);
+        if (entities.isEmpty() || !(getsCollection || session.isDirty())) {
             entities.forEach(entity -> refresh(entity.getKey()));
             return;
         }
         warnings.warn("@Locked cannot refresh the entities for " + method
-                + ", because its caller has changed some of them. The call fails if"
+                + ", because its caller has changed some of them or passes one of their collections."
+                + " The call fails if"
                 + " one is outdated, and loaded collections may be outdated: " + EntityManagers.REMEDY);
         for (Map.Entry<Object, EntityEntry> entity : entities) {
             if (isOutdated(entity.getKey(), entity.getValue())) {
@@ -73,6 +84,18 @@ record HibernateSession(SessionImplementor session) {
             return false; // read-only or new
         }
         Object[] stored = entry.getPersister().getDatabaseSnapshot(entry.getId(), session);
-        return stored == null || entry.getPersister().findModified(stored, loaded, entity, session) != null;
+        if (stored == null) {
+            return true;
+        }
+        int[] modified = entry.getPersister().findModified(stored, loaded, entity, session);
+        return modified != null && IntStream.of(modified).anyMatch(i -> !isRoundedTime(stored[i], loaded[i]));
+    }
+
+    /** An entity that this session has written keeps the nanoseconds that its column has dropped. */
+    private static boolean isRoundedTime(@Nullable Object stored, @Nullable Object loaded) {
+        return stored instanceof Temporal one
+                && loaded instanceof Temporal other
+                && one.isSupported(ChronoUnit.MICROS)
+                && one.until(other, ChronoUnit.MICROS) == 0;
     }
 }

@@ -28,13 +28,13 @@ final class ReactiveCall {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final CompletableFuture<Optional<HeldLocks>> acquisition;
     private final Mono<Void> release;
-    private final SubscriberLeases inner = new SubscriberLeases();
+    private final SubscriberLeases inner;
 
     private ReactiveCall(LockedCall call, ContextView context) {
         this.call = call;
 
         SubscriberLeases.Turn turn = SubscriberLeases.of(context).join(call, ended);
-        inner.add(turn.locks());
+        this.inner = turn.leases();
         this.acquisition = AsyncAcquisition.start(
                 call,
                 call.startWait(context.getOrEmpty(PARENT_OBSERVATION)),
@@ -43,26 +43,34 @@ final class ReactiveCall {
         this.release = Mono.fromFuture(this::startRelease, true).cache();
     }
 
-    /** A cancellation ends the wait, but not the work: a Mono cannot tell when cancelled work has stopped. */
+    /** Within a transaction of the caller a cancellation ends the work, because the work must not outlast that transaction. */
     static Object mono(LockedCall call) {
-        return outsideTransaction(call).then(Mono.create(sink -> {
+        return joinsTransaction(call).flatMap(joins -> joins ? cancellable(call).singleOrEmpty() : untilItsEnd(call));
+    }
+
+    /** A cancellation ends the work, because a Flux may be endless. */
+    static Object flux(LockedCall call) {
+        return joinsTransaction(call).thenMany(cancellable(call));
+    }
+
+    private static Flux<Object> cancellable(LockedCall call) {
+        return Flux.deferContextual(context -> new ReactiveCall(call, context).run());
+    }
+
+    /** A cancellation ends the wait, but not the work: a Mono cannot tell when cancelled work has stopped. */
+    private static Mono<Object> untilItsEnd(LockedCall call) {
+        return Mono.create(sink -> {
             ReactiveCall reactiveCall = new ReactiveCall(call, sink.contextView());
             sink.onCancel(reactiveCall::stopWaiting);
             var unused = reactiveCall
                     .run()
                     .singleOrEmpty()
                     .subscribe(sink::success, sink::error, sink::success, Context.of(sink.contextView()));
-        }));
+        });
     }
 
-    /** A cancellation also ends the work, because a Flux may be endless. */
-    static Object flux(LockedCall call) {
-        return outsideTransaction(call)
-                .thenMany(Flux.deferContextual(context -> new ReactiveCall(call, context).run()));
-    }
-
-    private static Mono<Void> outsideTransaction(LockedCall call) {
-        return HAS_TRANSACTIONS ? ReactiveTransactions.requireNone(call) : Mono.empty();
+    private static Mono<Boolean> joinsTransaction(LockedCall call) {
+        return HAS_TRANSACTIONS ? ReactiveTransactions.joinedBy(call) : Mono.just(false);
     }
 
     private Flux<Object> run() {

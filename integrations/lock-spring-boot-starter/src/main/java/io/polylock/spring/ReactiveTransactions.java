@@ -13,20 +13,19 @@ final class ReactiveTransactions {
 
     private ReactiveTransactions() {}
 
-    /** Fails if the call would release a lock before the commit of its caller. */
-    static Mono<Void> requireNone(LockedCall call) {
-        return Mono.deferContextual(context -> {
-            if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION
-                    || SubscriberLeases.of(context).missing(call).isEmpty()) {
-                return Mono.empty();
-            }
-            return TransactionSynchronizationManager.forCurrentTransaction()
-                    .onErrorComplete(NoTransactionException.class)
-                    .filter(TransactionSynchronizationManager::isActualTransactionActive)
-                    .flatMap(transaction -> Mono.error(new IllegalStateException("@Locked would release the lock of "
-                            + call.method() + " before the reactive transaction of its caller commits:"
-                            + " put the same @Locked on the method that begins the transaction")));
-        });
+    /** Tells whether a call joins a transaction of its caller. Fails if it would then release a lock before the commit. */
+    static Mono<Boolean> joinedBy(LockedCall call) {
+        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
+            return Mono.just(false);
+        }
+        return Mono.deferContextual(context -> TransactionSynchronizationManager.forCurrentTransaction()
+                .map(TransactionSynchronizationManager::isActualTransactionActive)
+                .onErrorReturn(NoTransactionException.class, false)
+                .filter(joins ->
+                        !joins || SubscriberLeases.of(context).missing(call).isEmpty())
+                .switchIfEmpty(Mono.error(() -> new IllegalStateException("@Locked would release the lock of "
+                        + call.method() + " before the reactive transaction of its caller commits:"
+                        + " put the same @Locked on the method that begins the transaction"))));
     }
 
     /** Lets the result of a method fail if a lock is lost at its end, so that its transaction does not commit. */

@@ -42,9 +42,9 @@ final class SpringTransactions implements Transactions {
     }
 
     @Override
-    public void refreshEntities(LockedMethod method) {
+    public void refreshEntities(LockedCall call) {
         if (HAS_JPA && !TransactionSynchronizationManager.isActualTransactionActive()) {
-            EntityManagers.refresh(method, warnings);
+            EntityManagers.refresh(call, warnings);
         }
     }
 }

@@ -4,8 +4,10 @@ package io.polylock.spring;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import reactor.util.context.ContextView;
@@ -19,18 +21,26 @@ final class SubscriberLeases {
     /**
      * The place of a nested call.
      *
-     * @param locks the locks of the outer calls
+     * @param leases the leases of the call, which begin with those of the outer calls
      * @param missing the locks that the call must acquire
      * @param earlierCalls the calls that must end first
      */
-    record Turn(List<HeldLocks> locks, Set<String> missing, List<CompletableFuture<?>> earlierCalls) {}
+    record Turn(SubscriberLeases leases, Set<String> missing, List<CompletableFuture<?>> earlierCalls) {}
 
+    private final Optional<SubscriberLeases> outer;
+    private final Set<String> ownNames;
     private final List<HeldLocks> held = new ArrayList<>();
     private final Map<CompletableFuture<?>, Set<String>> nestedCalls = new HashMap<>();
     private boolean closed;
 
+    private SubscriberLeases(Optional<SubscriberLeases> outer, Set<String> ownNames) {
+        this.outer = outer;
+        this.ownNames = ownNames;
+    }
+
     static SubscriberLeases of(ContextView context) {
-        return context.<SubscriberLeases>getOrEmpty(SubscriberLeases.class).orElseGet(SubscriberLeases::new);
+        return context.<SubscriberLeases>getOrEmpty(SubscriberLeases.class)
+                .orElseGet(() -> new SubscriberLeases(Optional.empty(), Set.of()));
     }
 
     /** Returns all locks. */
@@ -51,15 +61,32 @@ final class SubscriberLeases {
 
     /** @param end completes when the call has ended */
     synchronized Turn join(LockedCall call, CompletableFuture<?> end) {
-        nestedCalls.keySet().removeIf(CompletableFuture::isDone);
+        SubscriberLeases inner = new SubscriberLeases(Optional.of(this), call.names());
+        if (!closed) {
+            inner.held.addAll(held);
+        }
+        return new Turn(inner, missing(call), enqueue(call.names(), end));
+    }
+
+    /** A nested call waits for each lock within the nearest outer call that names it. Returns the calls before it. */
+    private synchronized List<CompletableFuture<?>> enqueue(Set<String> names, CompletableFuture<?> end) {
         List<CompletableFuture<?>> earlier = new ArrayList<>();
-        nestedCalls.forEach((other, names) -> {
-            if (!Collections.disjoint(names, call.names())) {
+        if (closed) {
+            return earlier;
+        }
+        Set<String> here = new HashSet<>(names);
+        here.retainAll(ownNames);
+        Set<String> further = new HashSet<>(names);
+        further.removeAll(ownNames);
+        nestedCalls.keySet().removeIf(CompletableFuture::isDone);
+        nestedCalls.forEach((other, itsNames) -> {
+            if (!Collections.disjoint(itsNames, here)) {
                 earlier.add(other);
             }
         });
-        nestedCalls.put(end, call.names());
-        return new Turn(closed ? List.of() : List.copyOf(held), missing(call), earlier);
+        nestedCalls.put(end, here);
+        outer.ifPresent(leases -> earlier.addAll(leases.enqueue(further, end)));
+        return earlier;
     }
 
     synchronized void requireHeld() {

@@ -15,6 +15,7 @@ import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.PreUpdate;
 import java.net.URL;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,9 @@ class JpaTest {
         @OneToMany(mappedBy = "parent", cascade = CascadeType.ALL, orphanRemoval = true)
         List<Account> children = new ArrayList<>();
 
+        @Nullable
+        Instant changed;
+
         transient Runnable duringFlush = () -> {};
 
         @PreUpdate
@@ -98,6 +102,12 @@ class JpaTest {
     }
 
     static class Bank {
+        @Locked("accounts")
+        @Transactional
+        public void close(List<Account> accounts) {
+            accounts.clear();
+        }
+
         @Locked("accounts")
         @Transactional
         public void run(Runnable work) {
@@ -183,6 +193,23 @@ class JpaTest {
         bank.run(() -> account(1).balance++);
 
         assertThat(balances()).containsExactly(1L);
+    }
+
+    @Test
+    void aCollectionThatTheMethodGetsStaysManaged() {
+        bank.close(account(1).children);
+
+        assertThat(balances()).containsExactly(0L);
+    }
+
+    @Test
+    void aTimeThatTheDatabaseHasRoundedIsNotOutdated() {
+        bank.run(() -> account(1).changed = Instant.ofEpochSecond(1, 123_456_789));
+        account(2).balance = 7;
+
+        bank.run(() -> account(1).balance++);
+
+        assertThat(balances()).containsExactly(1L, 7L);
     }
 
     @Test

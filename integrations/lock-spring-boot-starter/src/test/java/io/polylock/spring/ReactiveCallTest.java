@@ -194,6 +194,14 @@ class ReactiveCallTest {
         assertThat(orders.one("shared", orders.one("shared", calls)).block(PATIENCE))
                 .hasSize(30)
                 .containsOnly(1);
+        assertThat(orders.one(
+                                List.of("shared", "other"),
+                                Flux.merge(calls, orders.one("other", calls))
+                                        .flatMapIterable(counts -> counts)
+                                        .collectList())
+                        .block(PATIENCE))
+                .hasSize(60)
+                .containsOnly(1);
     }
 
     @Test
@@ -244,5 +252,17 @@ class ReactiveCallTest {
                 .isThrownBy(() ->
                         orders.inTransaction("outer", orders.impatient("inner")).block(PATIENCE))
                 .withMessageContaining("put the same @Locked on the method that begins the transaction");
+    }
+
+    @Test
+    void nestedWorkDoesNotOutlastTheTransactionOfItsCaller() {
+        CompletableFuture<String> started = new CompletableFuture<>();
+        Mono<?> endless =
+                orders.one("timeout", Mono.never().doOnSubscribe(subscription -> started.complete("started")));
+
+        orders.inTransaction("timeout", endless.takeUntilOther(Mono.fromFuture(started)))
+                .block(PATIENCE);
+
+        assertThat(isFree("timeout")).isTrue();
     }
 }

@@ -145,7 +145,7 @@ final class HeadSchedule {
 
     /** A lease of this manager holds the lock. */
     void heldByThisManager(long now) {
-        if (awaitsOtherManager && now - pauseStart >= NOTIFIED_MANAGER_DEAD_NANOS) {
+        if (awaitsOtherManager && hasSignals() && now - pauseStart >= NOTIFIED_MANAGER_DEAD_NANOS) {
             shortPausesUntil =
                     now + engineSettings.handovers().shortPausePeriod().toNanos();
         }
