@@ -253,6 +253,20 @@ public final class DistributedLock {
         return engine.callAsync(name, options, wait, body);
     }
 
+    /**
+     * Renews a lease with one request, and gives it the TTL, the renewal, and the minimum and maximum hold of this lock, all
+     * counted from now. For work that learns only while it runs how long it needs. The fencing token stays, and the store never
+     * shortens the TTL that the lock has.
+     *
+     * @param lease a lease with the manager and the name of this lock
+     * @throws LeaseLostException if the lease is no longer held
+     * @throws LockBackendException if the store did not answer or refused the request; the lease keeps its options
+     * @throws IllegalArgumentException if the lease is of another lock, or if the options contradict each other
+     */
+    public void extend(Lease lease) {
+        engine.extend(lease, name, options);
+    }
+
     /** Like {@link #acquire}, but a short wait does not shorten the time limit of the first request. */
     Lease acquireWithFullFirstAttempt(Duration wait) throws InterruptedException {
         return engine.acquireWithFullFirstAttempt(name, options, wait);

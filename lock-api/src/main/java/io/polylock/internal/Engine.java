@@ -14,6 +14,7 @@ import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.HandoverSeries;
+import io.polylock.internal.lease.LeaseExtender;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
@@ -244,6 +245,13 @@ public final class Engine {
         } finally {
             managerLifecycle.callEnded(runningCall);
         }
+    }
+
+    /** Renews a lease now and gives it other options. */
+    public void extend(Lease lease, LockName name, LockOptions options) {
+        options.checkTogether(engineSettings);
+        new LeaseExtender(backend, engineSettings, engineContext.leaseServices(), engineContext.renewalScheduler())
+                .extend(lease, name, options);
     }
 
     /** Sends a request that changes nothing. */

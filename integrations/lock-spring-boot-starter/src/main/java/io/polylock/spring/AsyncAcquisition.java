@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import io.polylock.Lease;
+import io.polylock.LockException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -75,11 +76,23 @@ final class AsyncAcquisition {
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
         }
-        leases.forEach(lease -> WORKERS.execute(lease::release));
+        leases.forEach(lease -> WORKERS.execute(() -> releaseUnused(lease)));
     }
 
     private void release() {
         leases.forEach(Lease::release);
         leases.forEach(Lease::close); // throws at the first lease that was lost
+    }
+
+    /** Removes the minimum hold first, because no work has run. */
+    private void releaseUnused(Lease lease) {
+        try {
+            if (!call.method().minHold().isZero()) {
+                call.manager().lock(lease.lockName()).extend(lease);
+            }
+        } catch (LockException e) {
+            // The lock then stays taken for its minimum hold.
+        }
+        lease.release();
     }
 }

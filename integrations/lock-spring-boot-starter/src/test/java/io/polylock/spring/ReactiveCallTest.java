@@ -75,7 +75,7 @@ class ReactiveCallTest {
             return work;
         }
 
-        @Locked(value = "o", key = "#key", ifLocked = IfLocked.SKIP)
+        @Locked(value = "o", key = "#key", ifLocked = IfLocked.SKIP, minHold = "1h")
         public <T> Mono<T> skipping(Object key, Mono<T> work) {
             return work;
         }

@@ -51,7 +51,7 @@ public final class ActiveLease {
 
     private final long id = LAST_ID.incrementAndGet();
     private final LockRequest request;
-    private final Duration ttl;
+
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
     private final Releaser releaser;
@@ -63,6 +63,7 @@ public final class ActiveLease {
     private final UndoQueue undoQueue;
     private final Duration answerWithin;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
+    private volatile boolean extensionSent;
     private volatile Optional<Thread> holdingThread = Optional.empty();
 
     public ActiveLease(
@@ -72,7 +73,7 @@ public final class ActiveLease {
             HandoverSeries handoverSeries,
             Releaser releaser) {
         this.request = grant.request();
-        this.ttl = options.ttl();
+
         this.fencingToken = grant.fencingToken();
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;
@@ -113,7 +114,7 @@ public final class ActiveLease {
 
     /** The TTL that the application has chosen. That of the first request may be longer, because of a minimum hold. */
     Duration ttl() {
-        return ttl;
+        return leaseState.options().ttl();
     }
 
     LockRequest renewalRequest(Duration timeLimit) {
@@ -169,6 +170,22 @@ public final class ActiveLease {
 
     void renewalSent() {
         leaseState.renewalSent();
+    }
+
+    void extensionSent() {
+        extensionSent = true;
+    }
+
+    /** Continues with other options after the store has renewed the lock for their TTL. */
+    void extended(LockOptions options, Validity validity) {
+        leaseState.restart(options, validity.startNanos());
+        if (renewed(validity)) {
+            scheduleExpiry();
+        }
+    }
+
+    boolean belongsTo(LeaseServices leaseServices) {
+        return undoQueue == leaseServices.undoQueue();
     }
 
     /**
@@ -229,10 +246,10 @@ public final class ActiveLease {
     /**
      * Plans no release if more than a TTL of the minimum hold is left: all requests so far had the end of the minimum hold as the end
      * of their TTL, so the store frees the lock then, apart from the delay of a request, and
-     * a timer would only occupy memory.
+     * a timer would only occupy memory. That does not hold after an extension.
      */
     private void releaseAfterMinHold(Duration delay) {
-        if (delay.compareTo(ttl) <= 0) {
+        if (extensionSent || delay.compareTo(ttl()) <= 0) {
             releaser.releaseLater(this, delay);
         }
     }

@@ -16,8 +16,9 @@ final class LeaseExpiry {
 
     private final LockClock clock;
     private final long startNanos;
-    private final long grantedNanos;
-    private final LockOptions options;
+    private long maxHoldStartNanos;
+    private long grantedNanos;
+    private LockOptions options;
     private Validity validity;
     private boolean renewalUnanswered;
 
@@ -25,9 +26,21 @@ final class LeaseExpiry {
     LeaseExpiry(LockClock clock, Validity validity, LockOptions options) {
         this.clock = clock;
         this.startNanos = validity.startNanos();
+        this.maxHoldStartNanos = startNanos;
         this.grantedNanos = clock.nanoTime();
         this.options = options;
         this.validity = validity;
+    }
+
+    LockOptions options() {
+        return options;
+    }
+
+    /** Counts the minimum and maximum hold of other options from a request that the store has just confirmed. */
+    void restart(LockOptions newOptions, long sentNanos) {
+        options = newOptions;
+        maxHoldStartNanos = sentNanos;
+        grantedNanos = clock.nanoTime();
     }
 
     void renewalSent() {
@@ -99,6 +112,6 @@ final class LeaseExpiry {
     }
 
     private long remainingHoldNanos(long now) {
-        return options.maxHold().map(Checks::saturatedNanos).orElse(Long.MAX_VALUE) - (now - startNanos);
+        return options.maxHold().map(Checks::saturatedNanos).orElse(Long.MAX_VALUE) - (now - maxHoldStartNanos);
     }
 }

@@ -60,6 +60,10 @@ public final class LeaseHandle implements Lease {
         return lease.lossCause();
     }
 
+    ActiveLease activeLease() {
+        return lease;
+    }
+
     /** Stops the renewals when a thread has ended, because no other thread can release this lease. */
     public void bindTo(Thread thread) {
         lease.bindTo(thread);

@@ -3,6 +3,7 @@ package io.polylock.internal.lease;
 
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
+import io.polylock.internal.common.LockOptions;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
@@ -58,6 +59,18 @@ final class LeaseState {
         return phase;
     }
 
+    synchronized LockOptions options() {
+        return leaseExpiry.options();
+    }
+
+    /** Replaces the options, unless the lease is over. */
+    synchronized void restart(LockOptions options, long sentNanos) {
+        if (phase == Phase.HELD && leaseExpiry.causeIfExpired().isEmpty()) {
+            leaseExpiry.restart(options, sentNanos);
+            nextRenewal.cancel();
+        }
+    }
+
     /** The time for which the holder may rely on the lease. */
     synchronized Duration remaining() {
         return phase == Phase.HELD ? leaseExpiry.remaining() : Duration.ZERO;
@@ -101,9 +114,9 @@ final class LeaseState {
         }
     }
 
-    /** Schedules the next renewal. Does nothing if the lease is over. */
+    /** Schedules the next renewal. Does nothing if the lease is over or has no renewal. */
     synchronized void setNextRenewal(Supplier<LockClock.Scheduled> schedule) {
-        if (phase == Phase.HELD) {
+        if (phase == Phase.HELD && options().renewal() == LockOptions.Renewal.AUTOMATIC) {
             nextRenewal.cancel();
             nextRenewal = schedule.get();
         }

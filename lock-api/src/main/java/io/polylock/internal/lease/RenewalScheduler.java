@@ -107,7 +107,7 @@ public final class RenewalScheduler {
         scheduleWith(lease, new BatchKey(magnitude, due, leaseRenewer.maxBatch()));
     }
 
-    private void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
+    void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
         long now = clock.nanoTime();
         for (ActiveLease lease : leases) {
             long delay = Math.min(

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.lease;
+
+import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.concurrent.Uninterruptibles;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import java.util.List;
+
+/** Renews a lease on the calling thread and gives it other options. Thread-safe. */
+public record LeaseExtender(
+        LockBackend backend,
+        EngineSettings engineSettings,
+        LeaseServices leaseServices,
+        RenewalScheduler renewalScheduler) {
+
+    public void extend(Lease lease, LockName name, LockOptions options) {
+        if (!(lease instanceof LeaseHandle handle)
+                || !handle.activeLease().belongsTo(leaseServices)
+                || !handle.lockName().equals(name.value())) {
+            throw new IllegalArgumentException(
+                    "lock '" + name + "' cannot extend the " + lease + ": use a lock of the same manager and name");
+        }
+        ActiveLease active = handle.activeLease();
+        if (!handle.isLost()) {
+            try {
+                renewWithPermit(active, options);
+                renewalScheduler.schedule(active);
+            } catch (RuntimeException | Error e) {
+                // A renewal that was due in the meantime has skipped this lease.
+                renewalScheduler.scheduleRetries(List.of(active), 1);
+                throw e;
+            }
+        }
+        handle.requireHeld();
+    }
+
+    private void renewWithPermit(ActiveLease lease, LockOptions options) {
+        if (!Uninterruptibles.call(() -> lease.requestPermit().take(leaseServices.answerWithin()))
+                .orElse(false)) {
+            throw new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    "lock '" + lease.request().name()
+                            + "' was not extended, because its last request has no answer yet");
+        }
+        try {
+            LockRequest request =
+                    lease.request().withTtl(options.requestTtl()).withAnswerWithin(leaseServices.answerWithin());
+            Validity validity = Validity.startingNow(leaseServices.clock(), request.ttl(), engineSettings);
+            lease.extensionSent();
+            Ownership found = backend.renew(request);
+            if (found == Ownership.HELD) {
+                lease.extended(options, validity);
+            } else {
+                lease.notFound(found);
+            }
+        } finally {
+            lease.requestPermit().giveBack();
+        }
+    }
+}
