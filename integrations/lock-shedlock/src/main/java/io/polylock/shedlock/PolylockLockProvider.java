@@ -6,6 +6,7 @@ import io.polylock.LockManager;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -19,13 +20,16 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * }</pre>
  *
  * <p>The manager renews the lock while the job runs, but not beyond {@code lockAtMostFor}. If the process is killed, the
- * lock is therefore free after 30 s, or after {@code lockAtLeastFor} if that is longer. Thread-safe.
+ * lock is therefore free after 30 s, or after {@code lockAtLeastFor} if that is longer. So it is if the store is
+ * away for that time; see {@link #withoutRenewal()}. Thread-safe.
  */
-public final class PolylockLockProvider implements LockProvider {
+public final class PolylockLockProvider implements LockProvider, ExtensibleLockProvider {
 
     private static final Duration TTL = Duration.ofSeconds(30);
+    private static final Duration LARGEST_TTL = Duration.ofDays(365);
 
     private final LockManager locks;
+    private final Duration ttl;
 
     /**
      * Creates a provider.
@@ -33,7 +37,20 @@ public final class PolylockLockProvider implements LockProvider {
      * @param locks the manager of the store; the provider does not close it
      */
     public PolylockLockProvider(LockManager locks) {
+        this(locks, TTL);
+    }
+
+    private PolylockLockProvider(LockManager locks, Duration ttl) {
         this.locks = Objects.requireNonNull(locks, "locks");
+        this.ttl = ttl;
+    }
+
+    /**
+     * Returns a provider that stores each lock for the whole {@code lockAtMostFor}, as the providers of ShedLock do. A running
+     * job then stays locked through an outage of the store, but a killed process blocks its job until that time is over.
+     */
+    public PolylockLockProvider withoutRenewal() {
+        return new PolylockLockProvider(locks, LARGEST_TTL);
     }
 
     /**
@@ -46,7 +63,7 @@ public final class PolylockLockProvider implements LockProvider {
     @Override
     public Optional<SimpleLock> lock(LockConfiguration job) {
         try {
-            return lockFor(job).tryAcquire().map(lease -> new JobLock(job, lease));
+            return lockFor(job).tryAcquire().map(lease -> new JobLock(job, lease, this::lockFor));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.empty();
@@ -57,8 +74,8 @@ public final class PolylockLockProvider implements LockProvider {
         Duration atMost = job.getLockAtMostFor();
         DistributedLock lock = locks.lock(job.getName()).withMinHold(job.getLockAtLeastFor());
         // Without a renewal, the store itself ends a short lock after exactly lockAtMostFor.
-        return atMost.compareTo(TTL) > 0
-                ? lock.withTtl(TTL).withMaxHold(atMost)
+        return atMost.compareTo(ttl) > 0
+                ? lock.withTtl(ttl).withMaxHold(atMost)
                 : lock.withTtl(atMost).withoutRenewal();
     }
 }

@@ -12,9 +12,11 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import java.time.Duration;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -110,5 +112,86 @@ class PolylockLockProviderTest {
         store.setNetwork(MemoryStore.Network.REFUSES);
         assertThatThrownBy(() -> provider.lock(job("report", HOUR, Duration.ZERO)))
                 .isInstanceOf(LockBackendException.class);
+    }
+
+    private boolean isLocked() {
+        return otherManager.holder("report").isPresent();
+    }
+
+    @Test
+    void anExtendedLockHasTheNewTimes() {
+        SimpleLock first = provider.lock(job("report", SECOND, Duration.ZERO)).orElseThrow();
+
+        SimpleLock extended = first.extend(HOUR, TTL.multipliedBy(4)).orElseThrow();
+
+        assertThatThrownBy(first::unlock).isInstanceOf(IllegalStateException.class);
+        clock.advance(TTL.multipliedBy(3));
+        extended.unlock();
+        assertThat(isLocked()).isTrue();
+        clock.advance(TTL);
+        assertThat(isLocked()).isFalse();
+    }
+
+    @Test
+    void anExpiredLockIsNotExtended() {
+        SimpleLock lock = provider.lock(job("report", SECOND, Duration.ZERO)).orElseThrow();
+        clock.advance(SECOND);
+
+        assertThat(lock.extend(HOUR, Duration.ZERO)).isEmpty();
+        assertThat(isLocked()).isFalse();
+    }
+
+    @Test
+    void theKeepAliveProviderKeepsAJobLocked() {
+        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+        try {
+            SimpleLock lock = new KeepAliveLockProvider(new PolylockLockProvider(manager), timer)
+                    .lock(job("report", HOUR, Duration.ZERO))
+                    .orElseThrow();
+            Runnable extension = timer.getQueue().element(); // run by this test, because the timer has the real clock
+            for (int i = 0; i < 4; i++) {
+                clock.advance(HOUR.dividedBy(2));
+                extension.run();
+            }
+
+            assertThat(isLocked()).isTrue();
+            lock.unlock();
+            assertThat(isLocked()).isFalse();
+        } finally {
+            timer.shutdownNow();
+        }
+    }
+
+    @Test
+    void withoutRenewalAJobStaysLockedThroughAnOutage() {
+        SimpleLock lock = new PolylockLockProvider(manager)
+                .withoutRenewal()
+                .lock(job("report", HOUR, Duration.ZERO))
+                .orElseThrow();
+        store.setNetwork(MemoryStore.Network.REFUSES);
+        clock.advance(HOUR.dividedBy(2));
+        store.setNetwork(MemoryStore.Network.UP);
+
+        assertThat(isLocked()).isTrue();
+        lock.unlock();
+        assertThat(isLocked()).isFalse();
+    }
+
+    @Test
+    void aMigrationUnlocksTheOldLockIfTheNewStoreFails() {
+        try (LockManager old = LockManager.of(MemoryLockBackend.create())) {
+            LockProvider both = new MigratingLockProvider(new PolylockLockProvider(old), provider);
+            SimpleLock lock = both.lock(job("report", HOUR, Duration.ZERO))
+                    .flatMap(first -> first.extend(HOUR, Duration.ZERO))
+                    .orElseThrow();
+            store.setNetwork(MemoryStore.Network.REFUSES);
+
+            assertThatThrownBy(() -> lock.extend(HOUR, Duration.ZERO)).isInstanceOf(LockBackendException.class);
+            lock.unlock();
+            assertThatThrownBy(() -> both.lock(job("report", HOUR, Duration.ZERO)))
+                    .isInstanceOf(LockBackendException.class);
+
+            assertThat(old.holder("report")).isEmpty();
+        }
     }
 }

@@ -53,6 +53,7 @@ record ProviderRules(LockProvider provider, LockProvider elsewhere) {
                 dynamicTest("a job can be locked at once after each of ten runs", this::canBeLockedAtOnceAfterRuns),
                 dynamicTest("a lock ends after lockAtMostFor", this::endsAfterLockAtMostFor),
                 dynamicTest("a lock lasts for lockAtLeastFor", this::lastsForLockAtLeastFor),
+                dynamicTest("a lock can be extended", this::canBeExtended),
                 dynamicTest("threads that compete run one after another", this::competingThreadsTakeTurns));
     }
 
@@ -67,6 +68,12 @@ record ProviderRules(LockProvider provider, LockProvider elsewhere) {
         SimpleLock lock = provider.lock(job("twice", LONG, Duration.ZERO)).orElseThrow();
         assertThat(provider.lock(job("twice", LONG, Duration.ZERO))).isEmpty();
         lock.unlock();
+    }
+
+    private void canBeExtended() {
+        SimpleLock lock = provider.lock(job("extended", LONG, Duration.ZERO)).orElseThrow();
+        lock.extend(LONG, LONG).orElseThrow().unlock();
+        assertThat(isFree("extended")).isFalse();
     }
 
     private void namesAreIndependent() {

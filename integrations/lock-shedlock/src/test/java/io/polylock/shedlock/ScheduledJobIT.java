@@ -4,15 +4,25 @@ package io.polylock.shedlock;
 import static io.polylock.servers.testing.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.LockManager;
+import io.polylock.ManagerOptions;
 import io.polylock.servers.ChildJvm;
+import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,16 +36,15 @@ class ScheduledJobIT {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final RedisServer server = RedisServer.start();
-    private final List<Node> nodes =
-            Stream.generate(() -> Node.start(server.url())).limit(3).toList();
+    private final List<Node> nodes = new ArrayList<>();
 
     private record Node(ChildJvm jvm, BlockingQueue<String> answers) {
 
-        static Node start(String url) {
+        static Node start(String... urls) {
             ChildJvm jvm = ChildJvm.start(
                     ChildJvm.SMALL,
                     JobProcess.class,
-                    List.of(url),
+                    List.of(urls),
                     process -> process.redirectError(ProcessBuilder.Redirect.INHERIT));
             BlockingQueue<String> answers = new LinkedBlockingQueue<>();
             Thread unused = jvm.read(answers::add, () -> {});
@@ -54,6 +63,10 @@ class ScheduledJobIT {
         }
     }
 
+    private void startThreeNodes() {
+        Stream.generate(() -> Node.start(server.url())).limit(3).forEach(nodes::add);
+    }
+
     @AfterEach
     void stop() {
         nodes.forEach(node -> node.jvm().close());
@@ -62,6 +75,7 @@ class ScheduledJobIT {
 
     @Test
     void aJobRunsOncePerTickAlthoughTheProcessesAskOneAfterAnother() {
+        startThreeNodes();
         // The first request of a process takes longer than the others.
         nodes.forEach(node -> node.tick("warm-up-" + node.jvm().process().pid()));
 
@@ -74,6 +88,7 @@ class ScheduledJobIT {
 
     @Test
     void theJobOfAKilledProcessRunsElsewhere() {
+        startThreeNodes();
         Node killed = nodes.get(0);
         Node other = nodes.get(1);
         // The first request of a process takes longer than the others.
@@ -84,5 +99,30 @@ class ScheduledJobIT {
 
         assertThat(other.tick(JobProcess.HANGING)).isEqualTo(JobProcess.SKIPPED);
         until(LIMIT, () -> other.tick(JobProcess.HANGING).equals(JobProcess.STARTED));
+    }
+
+    @Test
+    void aMigratingProcessExcludesThoseWithTheOldAndWithTheNewProvider() throws Exception {
+        try (PostgresServer database = PostgresServer.start();
+                Connection connection = DriverManager.getConnection(database.url());
+                Statement sql = connection.createStatement();
+                LockManager locks = LockManager.open(server.url(), ManagerOptions.DEFAULTS.withAnswerWithin(LIMIT))) {
+            sql.execute(
+                    "CREATE TABLE shedlock (name text PRIMARY KEY, lock_until timestamp, locked_at timestamp, locked_by text)");
+            Node migrating = Node.start(server.url(), database.url());
+            nodes.add(migrating);
+            LockConfiguration job = ProviderRules.job(JobProcess.MIGRATING, Duration.ofHours(1), Duration.ZERO);
+
+            for (LockProvider other :
+                    List.of(JobProcess.oldProvider(database.url()), new PolylockLockProvider(locks))) {
+                SimpleLock running = other.lock(job).orElseThrow();
+                assertThat(migrating.tick(JobProcess.MIGRATING)).isEqualTo(JobProcess.SKIPPED);
+                running.unlock();
+
+                assertThat(migrating.tick(JobProcess.MIGRATING)).isEqualTo(JobProcess.STARTED);
+                assertThat(other.lock(job)).isEmpty();
+                assertThat(migrating.tick("end")).isEqualTo(JobProcess.RAN);
+            }
+        }
     }
 }
