@@ -55,12 +55,12 @@ final class BrokenConnections {
                 action);
     }
 
-    /** Closes a connection unless it answers a ping within the client's timeout. */
-    static void ping(RedisConnection connection) {
+    /** Closes a connection that does not answer a ping within the client's timeout, unless it is in use by then. */
+    static void ping(ConnectionsHolder<RedisConnection> pool, RedisConnection connection) {
         Channel pinged = connection.getChannel();
         connection.async(StringCodec.INSTANCE, RedisCommands.PING).whenComplete((pong, failure) -> {
             if (failure instanceof RedisTimeoutException && pinged.isActive()) {
-                connection.forceFastReconnectAsync();
+                Future<?> unused = close(List.of(connection), pool.getFreeConnections()::contains);
             }
         });
     }

@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.redisson.Redisson;
@@ -208,17 +207,16 @@ final class RedissonInternals {
     void breakSilentConnections(String key, Object[] parameters) {
         Future<?> unused =
                 BrokenConnections.close(connections(key), each -> BrokenConnections.isSilent(each, parameters));
-        Future<?> unusedPings = forEachIdleConnection(key, BrokenConnections::ping);
+        pool(key).ifPresent(pool -> {
+            Future<?> unusedPings = BrokenConnections.forEachIdle(pool, each -> BrokenConnections.ping(pool, each));
+        });
     }
 
     /** Closes the idle connections to the master of a key. Its address may lead new connections to another server. */
     Future<?> breakIdleConnections(String key) {
-        return forEachIdleConnection(key, RedisConnection::forceFastReconnectAsync);
-    }
 
-    private Future<?> forEachIdleConnection(String key, Consumer<RedisConnection> action) {
         return pool(key)
-                .<Future<?>>map(pool -> BrokenConnections.forEachIdle(pool, action))
+                .<Future<?>>map(pool -> BrokenConnections.forEachIdle(pool, RedisConnection::forceFastReconnectAsync))
                 .orElse(CompletableFuture.allOf());
     }
 

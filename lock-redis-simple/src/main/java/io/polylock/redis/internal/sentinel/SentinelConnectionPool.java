@@ -37,6 +37,8 @@ public final class SentinelConnectionPool implements ConnectionPool {
     /** A server that is or was the master, and its borrowed connections. */
     private static final class Server {
 
+        private final Object contactCheck = new Object();
+
         private final Host address;
         private final DirectConnectionPool pool;
         private final Set<MasterConnection> borrowed = ConcurrentHashMap.newKeySet();
@@ -104,7 +106,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
-        current().filter(known -> known.pool.hasLostContact()).ifPresent(known -> locator.suspect(known.address));
+        current().ifPresent(this::suspectAfterLostContact);
         Server server = server(locator.master(deadline));
         try {
             return borrow(server, deadline);
@@ -120,6 +122,15 @@ public final class SentinelConnectionPool implements ConnectionPool {
                 throw e;
             }
             return borrow(server(master), deadline);
+        }
+    }
+
+    /** One step, because another request would otherwise find neither the closed connection nor the suspicion. */
+    private void suspectAfterLostContact(Server server) {
+        synchronized (server.contactCheck) {
+            if (server.pool.hasLostContact()) {
+                locator.suspect(server.address);
+            }
         }
     }
 

@@ -296,7 +296,8 @@ public final class SubscriberConnection implements SignalSubscriber {
                 awaitsAnswer = true;
             }
             subscribeAgain(before);
-            if (isCurrent(this) && listener.isUnsubscribed(channel, Deadline.in(timeouts.answer))) {
+            // Half of the time until the next check, so that other tasks of this thread get their turn.
+            if (isCurrent(this) && listener.isUnsubscribed(channel, Deadline.in(timeouts.answer.dividedBy(2)))) {
                 endSilent(this);
             }
         }
