@@ -6,6 +6,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import org.springframework.aot.hint.annotation.Reflective;
 
 /**
  * Runs a method of a Spring bean only while the application holds a distributed lock.
@@ -31,15 +32,17 @@ import java.lang.annotation.Target;
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+@Reflective(LockedHints.class)
 public @interface Locked {
 
-    /** Returns the fixed part of the lock name. Without a {@link #key()}, it is the whole name. */
+    /** Returns the fixed part of the lock name, which may contain a {@code ${property}}. Without a {@link #key()}, it is the whole name. */
     String value();
 
     /**
      * Returns a SpEL expression for the variable part of the lock name, which follows the fixed part and a slash. The
      * expression can use what {@code @Cacheable} offers: {@code #id} or {@code #p0} for a parameter, {@code #root.target}
      * and {@code @bean}. If its value is a collection or an array, the call acquires one lock for each element, or none.
+     * A {@code byte[]} is one key. A call is refused if its key has a null part or an identity hash.
      */
     String key() default "";
 

@@ -5,11 +5,20 @@ import io.polylock.spi.LockName;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.expression.ParseException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.util.ClassUtils;
 
 /** Reads and checks {@link Locked} annotations when the application starts. */
 final class LockedMethodReader {
@@ -19,6 +28,9 @@ final class LockedMethodReader {
     /** The smallest TTL with renewal. */
     private static final Duration SMALLEST_TTL = Duration.ofMillis(300);
 
+    private static final Pattern EXPRESSION = Pattern.compile("#[{\\p{L}_]");
+
+    private final OneTimeWarnings warnings = new OneTimeWarnings();
     private final ConfigurableBeanFactory beans;
     private final ObjectProvider<PolylockProperties> properties;
 
@@ -32,34 +44,49 @@ final class LockedMethodReader {
      *
      * @throws InvalidSetupException if the annotation cannot work on this method, or has an invalid value
      */
-    LockedMethod read(Method method, Class<?> beanType, Locked annotation) {
-        String description = method.getDeclaringClass().getSimpleName() + "." + method.getName();
-        checkMethod(method, description);
-        checkResult(method, annotation.ifLocked(), description);
+    LockedMethod read(LockedDeclaration declaration) {
+        Locked annotation = declaration.annotation().synthesize();
+        String description = declaration.toString();
+        checkMethod(declaration);
+        ResultKind resultKind = ResultKind.of(declaration.method(), declaration.beanType(), description);
+        if (resultKind == ResultKind.FLUX && !isPresent("reactor.core.publisher.Flux")) {
+            throw new InvalidSetupException(
+                    "@Locked needs Reactor for the Publisher of " + description, "add io.projectreactor:reactor-core");
+        }
+        if (annotation.ifLocked() == IfLocked.SKIP) {
+            checkSkippable(declaration.method(), description);
+        }
+        if (annotation.releaseAfter() == ReleaseAfter.OWN_TRANSACTION
+                && !(isPresent("org.springframework.transaction.TransactionDefinition")
+                        && TransactionAttributes.requiresNew(declaration))) {
+            throw new InvalidSetupException(
+                    "@Locked would release the lock of " + description + " before the commit of its caller",
+                    "add @Transactional(propagation = REQUIRES_NEW), or remove releaseAfter = OWN_TRANSACTION");
+        }
         try {
             boolean skips = annotation.ifLocked() == IfLocked.SKIP;
             PolylockProperties defaults = properties.getObject();
             // A call that is skipped if the lock is taken must not run after the other owner has done the work.
-            Duration waitFor = duration(annotation.waitFor(), skips ? Duration.ZERO : defaults.waitFor());
-            Duration ttl = duration(annotation.ttl(), defaults.ttl());
+            Duration waitFor = duration(annotation.waitFor()).orElse(skips ? Duration.ZERO : defaults.waitFor());
+            Duration ttl = duration(annotation.ttl()).orElse(defaults.ttl());
             if (waitFor.isNegative() || ttl.compareTo(SMALLEST_TTL) < 0) {
                 throw new IllegalArgumentException("waitFor must not be negative but is " + waitFor
                         + ", and ttl must be at least " + SMALLEST_TTL + " but is " + ttl);
             }
+            Duration minHold = duration(annotation.minHold()).orElse(Duration.ZERO);
+            Optional<Duration> maxHold = duration(annotation.maxHold());
+            checkHolds(minHold, maxHold);
             return new LockedMethod(
                     description,
-                    method.getReturnType(),
-                    ResultKind.of(method, beanType, description),
-                    new LockName(annotation.value()).value(),
-                    Optional.of(annotation.key())
-                            .filter(key -> !key.isBlank())
-                            .map(key -> new LockKey(method, key, beans)),
+                    ResolvableType.forMethodReturnType(declaration.method(), declaration.beanType())
+                            .toClass(),
+                    resultKind,
+                    name(annotation.value(), description),
+                    resolve(annotation.key()).map(key -> new LockKey(declaration, key, beans)),
                     waitFor,
                     ttl,
-                    duration(annotation.minHold(), Duration.ZERO),
-                    Optional.of(annotation.maxHold())
-                            .filter(text -> !text.isBlank())
-                            .map(text -> duration(text, Duration.ZERO)),
+                    minHold,
+                    maxHold,
                     annotation.releaseAfter(),
                     annotation.ifLocked());
         } catch (IllegalArgumentException | ParseException e) {
@@ -69,27 +96,80 @@ final class LockedMethodReader {
         }
     }
 
-    private Duration duration(String text, Duration otherwise) {
-        String resolved = Optional.ofNullable(beans.resolveEmbeddedValue(text)).orElse("");
-        return resolved.isBlank() ? otherwise : DurationStyle.detectAndParse(resolved);
+    private String name(String value, String description) {
+        String name = new LockName(resolve(value).orElse("")).value();
+        if (EXPRESSION.matcher(name).find()) {
+            warnings.warn("@Locked on " + description + " uses \"" + name
+                    + "\" literally as its lock name: move the expression to the attribute key");
+        }
+        return name;
     }
 
-    private static void checkMethod(Method method, String description) {
-        int modifiers = method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL);
-        if (modifiers != 0) {
-            throw new InvalidSetupException(
-                    "@Locked has no effect on " + description + ", because " + PROXY,
-                    "remove '" + Modifier.toString(modifiers) + "' from the method");
+    private Optional<Duration> duration(String text) {
+        return resolve(text).map(DurationStyle::detectAndParse);
+    }
+
+    /** Replaces placeholders, and returns nothing for a blank result. */
+    private Optional<String> resolve(String text) {
+        String resolved = Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "");
+        if (resolved.contains("${")) {
+            throw new IllegalArgumentException("a property in \"" + text + "\" is not set");
+        }
+        return resolved.isBlank() ? Optional.empty() : Optional.of(resolved);
+    }
+
+    private boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, beans.getBeanClassLoader());
+    }
+
+    private static void checkHolds(Duration minHold, Optional<Duration> maxHold) {
+        if (minHold.isNegative()) {
+            throw new IllegalArgumentException("minHold must not be negative but is " + minHold);
+        }
+        if (maxHold.isPresent() && (maxHold.get().isZero() || maxHold.get().compareTo(minHold) < 0)) {
+            throw new IllegalArgumentException("maxHold must be positive and at least minHold but is " + maxHold.get());
         }
     }
 
-    private static void checkResult(Method method, IfLocked ifLocked, String description) {
-        Class<?> type = method.getReturnType();
+    private static void checkMethod(LockedDeclaration declaration) {
+        Method method = declaration.method();
+        int modifiers = method.getModifiers() & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL);
+        if (modifiers != 0) {
+            throw declaration.noEffect(PROXY, "remove '" + Modifier.toString(modifiers) + "' from the method");
+        }
+        if ((method.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) == 0
+                && !method.getDeclaringClass()
+                        .getPackageName()
+                        .equals(declaration.beanType().getPackageName())) {
+            throw declaration.noEffect("Spring's proxy is in another package", "make the method protected or public");
+        }
+        if (AnnotatedElementUtils.getAllMergedAnnotations(declaration.annotatedMethod(), Locked.class)
+                        .size()
+                > 1) {
+            throw new InvalidSetupException(
+                    "Only one of the @Locked annotations of " + declaration + " would apply",
+                    "keep one, and give it a list as its key");
+        }
+    }
 
-        if (ifLocked == IfLocked.SKIP && type.isPrimitive() && type != void.class) {
+    private static void checkSkippable(Method method, String description) {
+        MethodParameter result = new MethodParameter(method, -1);
+        Class<?> type = result.getParameterType();
+        boolean needsValue = KotlinDetector.isSuspendingFunction(method) ? !result.isOptional() : type.isPrimitive();
+        if (needsValue && type != void.class) {
             throw new InvalidSetupException(
                     "@Locked cannot skip " + description + ", because " + type + " has no value for \"nothing\"",
-                    "return an Optional, or remove ifLocked = SKIP");
+                    "return an Optional in Java or a nullable type in Kotlin, or remove ifLocked = SKIP");
+        }
+    }
+
+    /** A class of its own, because the application may lack spring-tx. */
+    private static final class TransactionAttributes {
+        static boolean requiresNew(LockedDeclaration declaration) {
+            TransactionDefinition transaction = new AnnotationTransactionAttributeSource(false)
+                    .getTransactionAttribute(declaration.annotatedMethod(), declaration.beanType());
+            return transaction != null
+                    && transaction.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
         }
     }
 }

@@ -2,57 +2,58 @@
 package io.polylock.spring;
 
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
-import org.springframework.core.MethodIntrospector;
-import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.context.aot.AbstractAotProcessor;
 
 /** Finds the {@link Locked} methods of each bean. A method on which the annotation cannot work ends the start. */
 final class LockedMethods extends StaticMethodMatcherPointcut {
 
     private final LockedMethodReader reader;
-    private final Map<Class<?>, Map<Method, LockedMethod>> known = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Map<Method, LockedDeclaration>> declarations = new ConcurrentHashMap<>();
+    private final Map<LockedDeclaration, LockedMethod> checked = new ConcurrentHashMap<>();
 
     LockedMethods(LockedMethodReader reader) {
         this.reader = reader;
         // The filter looks at all methods. Spring stops to ask about single methods at the first match.
-        setClassFilter(type -> !in(type).isEmpty());
+        setClassFilter(type -> {
+            // AOT processing needs only the proxies, and lacks the properties of the deployment.
+            if (!Boolean.getBoolean(AbstractAotProcessor.AOT_PROCESSING)) {
+                in(type).values().forEach(this::read);
+            }
+            return !in(type).isEmpty();
+        });
     }
 
     @Override
     public boolean matches(Method method, Class<?> type) {
-        return in(type).containsKey(declared(method, type));
+        return in(type).containsKey(AopUtils.getMostSpecificMethod(method, type));
     }
 
     LockedMethod of(MethodInvocation call) {
         Class<?> type = Optional.ofNullable(call.getThis())
                 .<Class<?>>map(Object::getClass)
                 .orElse(call.getMethod().getDeclaringClass());
-        return Optional.ofNullable(in(type).get(declared(call.getMethod(), type)))
+        return Optional.ofNullable(in(type).get(AopUtils.getMostSpecificMethod(call.getMethod(), type)))
+                .map(this::read)
                 .orElseThrow(() -> new IllegalStateException("no @Locked on " + call.getMethod()));
     }
 
-    private Map<Method, LockedMethod> in(Class<?> type) {
-        Map<Method, LockedMethod> found = known.get(type);
-        if (found == null) {
-            // Not computeIfAbsent: the reader may create the bean of the properties, and Spring then asks about its
-            // class.
-            found = MethodIntrospector.selectMethods(type, (Method method) -> Optional.ofNullable(
-                            AnnotatedElementUtils.findMergedAnnotation(method, Locked.class))
-                    .map(annotation -> reader.read(method, type, annotation))
-                    .orElse(null));
-            known.put(type, found);
-        }
-        return found;
+    Map<Method, LockedDeclaration> in(Class<?> type) {
+        return declarations.computeIfAbsent(type, LockedDeclaration::in);
     }
 
-    /** Returns the method with the annotation for one that is called through an interface. */
-    private static Method declared(Method method, Class<?> type) {
-        return Proxy.isProxyClass(type) ? method : AopUtils.getMostSpecificMethod(method, type);
+    private LockedMethod read(LockedDeclaration declaration) {
+        LockedMethod method = checked.get(declaration);
+        if (method == null) {
+            // Not computeIfAbsent: the reader may create the bean of the properties, which Spring passes to the filter.
+            method = reader.read(declaration);
+            checked.put(declaration, method);
+        }
+        return method;
     }
 }

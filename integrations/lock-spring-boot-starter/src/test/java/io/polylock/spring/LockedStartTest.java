@@ -6,21 +6,33 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.polylock.LockManager;
 import io.reactivex.rxjava3.core.Single;
+import jakarta.annotation.PostConstruct;
+import jakarta.annotation.PreDestroy;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import kotlin.Metadata;
 import kotlin.coroutines.Continuation;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.reactivestreams.Publisher;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.http.ResponseEntity;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
 import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 
@@ -28,7 +40,7 @@ import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBo
 class LockedStartTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
+            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, LockedBeanPostProcessor.class))
             .withPropertyValues("polylock.url=memory:LockedStartTest");
 
     static class PrivateMethod {
@@ -93,6 +105,7 @@ class LockedStartTest {
     }
 
     /** What the Kotlin compiler makes of a suspend function. */
+    @Metadata
     static class SuspendFunction {
         @Locked("a")
         public Object refused(Continuation<String> continuation) {
@@ -132,8 +145,107 @@ class LockedStartTest {
         public void refused() {}
     }
 
+    static class MissingName {
+        @Locked("${no.such.property}")
+        public void refused() {}
+    }
+
+    static class UnknownVariable {
+        @Locked(value = "a", key = "'eu:' + #id")
+        public void refused() {}
+    }
+
+    static class ZeroMaxHold {
+        @Locked(value = "a", maxHold = "0s")
+        public void refused() {}
+    }
+
+    static class ShortMaxHold {
+        @Locked(value = "a", minHold = "2s", maxHold = "1s")
+        public void refused() {}
+    }
+
+    static class NegativeMinHold {
+        @Locked(value = "a", minHold = "-1s")
+        public void refused() {}
+    }
+
+    static class JoinedTransaction {
+        @Locked(value = "a", releaseAfter = ReleaseAfter.OWN_TRANSACTION)
+        @Transactional
+        public void refused() {}
+    }
+
+    static class TwoAnnotations {
+        @Locked("a")
+        @Composed
+        public void refused() {}
+    }
+
+    static class AfterConstruction {
+        @Locked("a")
+        @PostConstruct
+        public void refused() {
+            throw new AssertionError("ran without its lock");
+        }
+    }
+
+    static class BeforeDestruction {
+        @Locked("a")
+        @PreDestroy
+        public void refused() {}
+    }
+
+    @Locked("composed")
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Composed {}
+
+    @Composed
+    static class WholeClass {}
+
+    static class Initializing implements InitializingBean {
+        @Locked("a")
+        @Override
+        public void afterPropertiesSet() {}
+    }
+
+    static class Closing implements AutoCloseable {
+        @Locked("a")
+        @Override
+        public void close() {}
+    }
+
+    static class Unexposed implements Runnable {
+        @Override
+        public void run() {}
+
+        @Locked("a")
+        public void refused() {}
+    }
+
+    static class Publishing {
+        @Locked("a")
+        public Publisher<String> refused() {
+            throw new UnsupportedOperationException();
+        }
+    }
+
+    static class ExpressionAsName {
+        @Locked("orders/#id")
+        public void pay(long id) {}
+    }
+
     static List<Arguments> refused() {
         return List.of(
+                Arguments.of(MissingName.class, "no.such.property"),
+                Arguments.of(UnknownVariable.class, "#id in the key is no parameter"),
+                Arguments.of(ZeroMaxHold.class, "maxHold must be positive"),
+                Arguments.of(ShortMaxHold.class, "at least minHold"),
+                Arguments.of(NegativeMinHold.class, "minHold must not be negative"),
+                Arguments.of(JoinedTransaction.class, "REQUIRES_NEW"),
+                Arguments.of(TwoAnnotations.class, "keep one"),
+                Arguments.of(AfterConstruction.class, "without the proxy"),
+                Arguments.of(BeforeDestruction.class, "without the proxy"),
                 Arguments.of(PrivateMethod.class, "remove 'private' from the method"),
                 Arguments.of(FinalMethod.class, "remove 'final' from the method"),
                 Arguments.of(StaticMethod.class, "remove 'static' from the method"),
@@ -155,10 +267,47 @@ class LockedStartTest {
     @ParameterizedTest
     @MethodSource
     void refused(Class<?> bean, String remedy) {
-        runner.withBean(bean).run(context -> assertThat(context.getStartupFailure())
+        assertRefused(runner.withBean(bean), bean.getSimpleName() + ".refused", remedy);
+    }
+
+    private static void assertRefused(ApplicationContextRunner application, String... texts) {
+        application.run(context -> assertThat(context.getStartupFailure())
                 .rootCause()
                 .isInstanceOf(InvalidSetupException.class)
-                .hasMessageContainingAll(bean.getSimpleName() + ".refused", remedy));
+                .hasMessageContainingAll(texts));
+    }
+
+    @Test
+    void refusesCallbacksWithoutAnAnnotation() {
+        assertRefused(runner.withBean(Initializing.class), "afterPropertiesSet", "without the proxy");
+        assertRefused(runner.withBean(Closing.class), "Closing.close", "without the proxy");
+        assertRefused(runner.withBean(Job.class, Job::new, bean -> bean.setInitMethodName("run")), "without the proxy");
+        assertRefused(
+                runner.withBean(Job.class, Job::new, bean -> bean.setDestroyMethodName("run")), "without the proxy");
+    }
+
+    @Test
+    void refusesAComposedAnnotationOnAClass() {
+        assertRefused(runner.withBean(WholeClass.class), "WholeClass", "move @Composed to the methods");
+    }
+
+    @Test
+    void refusesAMethodThatAJdkProxyLacks() {
+        assertRefused(runner.withBean(Unexposed.class), "Unexposed.refused", "add the method to an interface");
+    }
+
+    @Test
+    void refusesAPublisherWithoutReactor() {
+        assertRefused(
+                runner.withBean(Publishing.class).withClassLoader(new FilteredClassLoader("reactor")), "reactor-core");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfAnExpressionInTheName(CapturedOutput log) {
+        runner.withBean(ExpressionAsName.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(log.getAll()).containsOnlyOnce("uses \"orders/#id\" literally");
     }
 
     static class Job {

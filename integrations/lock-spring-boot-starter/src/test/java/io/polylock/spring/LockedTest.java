@@ -41,6 +41,8 @@ class LockedTest {
 
     record Order(long id) {}
 
+    record Box(Object content) {}
+
     @ImportAutoConfiguration(PolylockAutoConfiguration.class)
     @Import(Shop.Prefix.class)
     static class Shop {
@@ -83,6 +85,34 @@ class LockedTest {
 
         @Locked(value = "orders", key = "@'io.polylock.spring.LockedTest$Shop$Prefix'.get() + '-' + #id")
         public Lease byBean(long id) {
+            return CurrentLease.get();
+        }
+
+        @Locked(
+                value = "orders-${shop.patience}",
+                key = "'${shop.patience}:' + targetClass.simpleName + '.' + #root.methodName",
+                maxHold = "${shop.none:}")
+        public Lease byPlaceholder() {
+            return CurrentLease.get();
+        }
+
+        @Locked(value = "orders", key = "'x' + #part + 'y'")
+        public Lease byPart(@Nullable Object part) {
+            return CurrentLease.get();
+        }
+
+        @Locked(value = "orders", key = "(#part ?: 'null') + ':' + T(java.lang.Boolean).parseBoolean(#part)")
+        public Lease byOptionalPart(@Nullable String part) {
+            return CurrentLease.get();
+        }
+
+        @Locked(value = "orders", key = "#orders.![id == 0 ? 'null' : #tenant + ':' + id]")
+        public Lease byProjection(@Nullable String tenant, Order... orders) {
+            return CurrentLease.get();
+        }
+
+        @Locked(value = "orders", key = "#id.hashCode()")
+        public Lease byHash(Object id) {
             return CurrentLease.get();
         }
 
@@ -179,10 +209,61 @@ class LockedTest {
     }
 
     @Test
+    void resolvesPlaceholdersAndTheNamesOfTheMethod() {
+        assertThat(shop.byPlaceholder().lockName()).isEqualTo("orders-30ms/30ms:Shop.byPlaceholder");
+    }
+
+    @Test
+    void aByteArrayIsOneKey() {
+        assertThat(shop.byPosition(new byte[] {1, -1}).lockName()).isEqualTo("orders/01ff");
+    }
+
+    @Test
+    void keepsTheTextOfValuesThatAreTheSameInEachProcess() {
+        for (Object value : List.of("jo.Doe@facade.example", new Box(new Order(1)), Optional.of(1), "null")) {
+            assertThat(shop.byPosition(value).lockName()).isEqualTo("orders/" + value);
+        }
+        assertThat(shop.byPart(new Order(1)).lockName()).isEqualTo("orders/xOrder[id=1]y");
+        assertThat(shop.byPart(new byte[] {1, 2}).lockName()).isEqualTo("orders/x1,2y");
+        assertThat(shop.byOptionalPart(null).lockName()).isEqualTo("orders/null:false");
+        assertThat(shop.byHash("a").lockName()).isEqualTo("orders/97");
+    }
+
+    @Test
+    void refusesANullPart() {
+        assertThat(shop.byProjection("annulled", new Order(1)).lockName()).isEqualTo("orders/annulled:1");
+        assertThat(shop.byProjection(null, new Order(0)).lockName()).isEqualTo("orders/null");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> shop.byProjection(null, new Order(1)))
+                .withMessageContaining("a part that is null");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> shop.byPart(null))
+                .withMessageContaining("a part that is null");
+    }
+
+    @Test
+    void refusesIdentityHashes() {
+        Runnable lambda = () -> {};
+        List<Runnable> calls = List.of(
+                () -> shop.byPosition(new Box(new Shop.Prefix())),
+                () -> shop.byPosition(new Box(new byte[1])),
+                () -> shop.byPosition(new Box(new String[1])),
+                () -> shop.byPosition(new Box(lambda)),
+                () -> shop.byPosition(Optional.of(new Object())),
+                () -> shop.byPosition(new long[][] {{1}}),
+                () -> shop.byPart(new Shop.Prefix()),
+                () -> shop.byHash(new Object()),
+                () -> shop.byHash(IfLocked.SKIP));
+        assertThat(calls).allSatisfy(call -> assertThatIllegalArgumentException()
+                .isThrownBy(call::run)
+                .withMessageContaining("identity hash"));
+    }
+
+    @Test
     void refusesAKeyThatDoesNotIdentifyAnything() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> shop.byPosition(null))
-                .withMessageContainingAll("\"#p0\" of @Locked on Shop.byPosition is null or blank", "-parameters");
+                .withMessageContaining("\"#p0\" of @Locked on Shop.byPosition is null or blank");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> shop.byPosition(" "))
                 .withMessageContaining("blank");

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.BridgeMethodResolver;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.RepeatableContainers;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** A method of a bean, and the {@link Locked} that it has, inherits, or gets from a composed annotation. */
+record LockedDeclaration(Class<?> beanType, Method method, MergedAnnotation<Locked> annotation) {
+
+    /** Returns those of a class and its supertypes, by {@link AopUtils#getMostSpecificMethod}. */
+    static Map<Method, LockedDeclaration> in(Class<?> beanType) {
+        MergedAnnotation<Locked> onClass = annotationsOf(beanType).get(Locked.class);
+        if (onClass.isPresent()) {
+            throw new InvalidSetupException(
+                    "@Locked has no effect on " + onClass.getSource(),
+                    "move @" + onClass.getRoot().getType().getSimpleName() + " to the methods that need the lock");
+        }
+        List<Class<?>> types = new ArrayList<>(ClassUtils.getAllInterfacesForClassAsSet(beanType));
+        if (!Proxy.isProxyClass(beanType)) {
+            types.add(0, ClassUtils.getUserClass(beanType));
+        }
+        Map<Method, LockedDeclaration> found = new HashMap<>();
+        for (Class<?> type : types) {
+            ReflectionUtils.doWithMethods(
+                    type,
+                    method -> found.computeIfAbsent(
+                            AopUtils.getMostSpecificMethod(method, beanType),
+                            specific -> of(beanType, method, specific)),
+                    // Kotlin copies annotations to synthetic static methods.
+                    method -> !(method.isSynthetic() && Modifier.isStatic(method.getModifiers()))
+                            && annotationsOf(method).isPresent(Locked.class));
+        }
+        return found;
+    }
+
+    private static LockedDeclaration of(Class<?> beanType, Method annotated, Method specific) {
+        // The methods of a JDK proxy, such as a repository, have neither generic types nor parameter names.
+        Method method = Proxy.isProxyClass(beanType) ? BridgeMethodResolver.findBridgedMethod(annotated) : specific;
+        MergedAnnotation<Locked> own = annotationsOf(method).get(Locked.class);
+        return new LockedDeclaration(
+                beanType,
+                method,
+                own.isPresent() ? own : annotationsOf(annotated).get(Locked.class));
+    }
+
+    private static MergedAnnotations annotationsOf(AnnotatedElement element) {
+        return MergedAnnotations.from(
+                element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY, RepeatableContainers.none());
+    }
+
+    /** Returns the method on which the annotation is written. */
+    Method annotatedMethod() {
+        return annotation.getSource() instanceof Method source ? source : method;
+    }
+
+    /** Returns the class of the bean without generated classes, whose names differ between processes. */
+    Class<?> targetClass() {
+        return Proxy.isProxyClass(beanType) || beanType.isHidden()
+                ? annotatedMethod().getDeclaringClass()
+                : ClassUtils.getUserClass(beanType);
+    }
+
+    InvalidSetupException noEffect(String reason, String remedy) {
+        return new InvalidSetupException("@Locked has no effect on " + this + ", because " + reason, remedy);
+    }
+
+    @Override
+    public String toString() {
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName();
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.annotation.ReflectiveProcessor;
+
+/** Tells Spring's AOT processing what the starter and the keys of {@link Locked} methods reach by reflection. */
+final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
+
+    /** The starter looks for these by name. */
+    private static final List<String> OPTIONAL_CLASSES = List.of(
+            "kotlinx.coroutines.reactor.MonoKt",
+            "org.hibernate.Session",
+            "org.springframework.transaction.ReactiveTransaction",
+            "org.springframework.transaction.TransactionDefinition",
+            "reactor.core.publisher.Flux",
+            "reactor.core.scheduler.Schedulers");
+
+    @Override
+    public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+        hints.resources().registerPattern("io/polylock/jdbc/polylock.sql");
+        hints.reflection().registerType(LockKey.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+        OPTIONAL_CLASSES.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name));
+    }
+
+    @Override
+    public void registerReflectionHints(ReflectionHints hints, AnnotatedElement element) {
+        if (element instanceof Method method) {
+            hints.registerMethod(method, ExecutableMode.INVOKE);
+            hints.registerType(method.getDeclaringClass(), MemberCategory.INVOKE_PUBLIC_METHODS);
+            new BindingReflectionHintsRegistrar().registerReflectionHints(hints, method.getGenericParameterTypes());
+            for (Class<?> parameter : method.getParameterTypes()) {
+                hints.registerType(parameter, MemberCategory.INVOKE_PUBLIC_METHODS);
+            }
+        }
+    }
+}
