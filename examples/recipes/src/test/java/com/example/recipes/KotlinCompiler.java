@@ -21,11 +21,11 @@ final class KotlinCompiler {
     private KotlinCompiler() {}
 
     /**
-     * Compiles files, or all files of directories.
+     * Compiles a file, or all files of a directory.
      *
      * @throws AssertionError if the compiler reports a warning or an error, with its messages
      */
-    static void compile(Path classes, Path... sources) {
+    static void compile(Path classes, Path source, String... options) {
         List<String> arguments = new ArrayList<>(List.of(
                 "-no-stdlib",
                 "-no-reflect",
@@ -36,9 +36,8 @@ final class KotlinCompiler {
                 classPath(),
                 "-d",
                 classes.toString()));
-        for (Path source : sources) {
-            arguments.add(source.toString());
-        }
+        arguments.addAll(List.of(options));
+        arguments.add(source.toString());
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         ExitCode exitCode =
                 new K2JVMCompiler().exec(new PrintStream(messages, true, UTF_8), arguments.toArray(String[]::new));
