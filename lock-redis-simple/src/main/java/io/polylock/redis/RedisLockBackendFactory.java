@@ -6,6 +6,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import java.util.Set;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * Opens backends by URL. The scheme {@code redis} may be {@code valkey}, or with TLS {@code rediss} or {@code valkeys}:
@@ -44,5 +45,17 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         return JedisVersion.require(
                 () -> RedisBackendBuilder.forUrl(RedisUrl.of(url)).build());
+    }
+
+    /**
+     * Opens a URL with TLS, with certificates that need not be in files. The host name is verified.
+     *
+     * @param url a URL such as {@code rediss://host}, without the options for a trust store and a key store
+     * @param sockets has the trusted certificates, and that of the client
+     * @throws IllegalArgumentException if the URL is invalid, has no TLS, or names a store
+     */
+    public LockBackend open(BackendUrl url, SSLSocketFactory sockets) {
+        return JedisVersion.require(
+                () -> RedisBackendBuilder.forUrl(RedisUrl.of(url, sockets)).build());
     }
 }

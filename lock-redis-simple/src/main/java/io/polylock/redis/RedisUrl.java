@@ -14,6 +14,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSocketFactory;
 
 /** The parsed and checked URL of a Redis backend. Immutable. */
 final class RedisUrl {
@@ -36,14 +37,17 @@ final class RedisUrl {
     private final RedisOptions options;
     private final ConnectionSettings settings;
 
-    private RedisUrl(BackendUrl url) {
+    private RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets) {
         this.url = url;
         this.deployment = DeploymentMode.of(url.scheme());
         Set<String> known = new HashSet<>(OPTIONS);
         if (deployment == DeploymentMode.SENTINEL) {
             known.addAll(SENTINEL_OPTIONS);
         }
-        if (isEncrypted()) {
+        if (sockets.isPresent() && !isEncrypted()) {
+            throw new IllegalArgumentException("a socket factory for TLS needs a URL with TLS, such as rediss://host");
+        }
+        if (isEncrypted() && sockets.isEmpty()) {
             known.addAll(TLS_OPTIONS);
         }
         url.requireOptions(known);
@@ -53,7 +57,7 @@ final class RedisUrl {
         int pool = option("pool")
                 .map(text -> number("option 'pool'", text, 1, LARGEST_POOL))
                 .orElse(DEFAULT_POOL);
-        this.settings = new ConnectionSettings(handshake(), pool, connectTimeout(), tls());
+        this.settings = new ConnectionSettings(handshake(), pool, connectTimeout(), tls(sockets));
     }
 
     /** All supported schemes. */
@@ -69,7 +73,11 @@ final class RedisUrl {
      * @throws IllegalArgumentException if it breaks a rule; the message says which, and shows no password
      */
     static RedisUrl of(BackendUrl url) {
-        return new RedisUrl(url);
+        return new RedisUrl(url, Optional.empty());
+    }
+
+    static RedisUrl of(BackendUrl url, SSLSocketFactory sockets) {
+        return new RedisUrl(url, Optional.of(sockets));
     }
 
     DeploymentMode deployment() {
@@ -184,8 +192,8 @@ final class RedisUrl {
                 .map(Duration::ofMillis);
     }
 
-    private Optional<Tls> tls() {
-        return isEncrypted() ? Optional.of(new Tls(store("trustStore"), store("keyStore"))) : Optional.empty();
+    private Optional<Tls> tls(Optional<SSLSocketFactory> sockets) {
+        return isEncrypted() ? Optional.of(new Tls(store("trustStore"), store("keyStore"), sockets)) : Optional.empty();
     }
 
     private Optional<Tls.Store> store(String name) {

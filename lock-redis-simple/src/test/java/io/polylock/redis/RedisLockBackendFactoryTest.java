@@ -3,12 +3,14 @@ package io.polylock.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import java.util.ServiceLoader;
+import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -98,5 +100,17 @@ class RedisLockBackendFactoryTest {
 
     private static LockBackend open(String url) {
         return new RedisLockBackendFactory().open(BackendUrl.parse(url));
+    }
+
+    @Test
+    void aSocketFactoryNeedsTlsAndNoStore() {
+        SSLSocketFactory sockets = (SSLSocketFactory) SSLSocketFactory.getDefault();
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> RedisUrl.of(BackendUrl.parse("redis://host"), sockets))
+                .withMessageContaining("needs a URL with TLS");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> RedisUrl.of(BackendUrl.parse("rediss://host?trustStore=a"), sockets))
+                .withMessageContaining("trustStore");
     }
 }

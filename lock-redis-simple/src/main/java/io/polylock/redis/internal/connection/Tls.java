@@ -42,7 +42,8 @@ public final class Tls {
 
     private final Optional<Store> trustStore;
     private final Optional<Store> keyStore;
-    private volatile Optional<SSLSocketFactory> factory = Optional.empty();
+    private final Optional<SSLSocketFactory> sockets;
+    private volatile Optional<SSLSocketFactory> factory;
 
     /** A PKCS12 or JKS file with certificates or keys. */
     public record Store(String path, Optional<String> password) {
@@ -62,10 +63,13 @@ public final class Tls {
      *
      * @param trustStore the trusted certificates; if empty, the trust store of the JVM
      * @param keyStore the client certificate and its key, for servers that require one
+     * @param sockets if present, it replaces both stores
      */
-    public Tls(Optional<Store> trustStore, Optional<Store> keyStore) {
+    public Tls(Optional<Store> trustStore, Optional<Store> keyStore, Optional<SSLSocketFactory> sockets) {
         this.trustStore = trustStore;
         this.keyStore = keyStore;
+        this.sockets = sockets;
+        this.factory = sockets;
     }
 
     /**
@@ -107,7 +111,7 @@ public final class Tls {
 
     /** Makes the next connection read the stores again. */
     void reload() {
-        factory = Optional.empty();
+        factory = sockets;
     }
 
     private SSLSocketFactory readStores() throws IOException {
