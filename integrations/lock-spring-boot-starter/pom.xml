@@ -23,6 +23,8 @@
     <spring.version>7.1.0</spring.version>
     <!-- the integration tests mostly wait for applications to start -->
     <test.forks>2</test.forks>
+    <!-- the profiles wide and full also run the unit tests on older lines of Spring Boot -->
+    <older-boot.phase>none</older-boot.phase>
   </properties>
 
   <dependencyManagement>
@@ -155,6 +157,11 @@
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
+      <artifactId>spring-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
       <artifactId>spring-r2dbc</artifactId>
       <scope>test</scope>
     </dependency>
@@ -236,12 +243,13 @@
           <!-- the same classes on older lines of Spring Boot -->
           <execution>
             <id>spring-boot-4.1</id>
-            <phase>test</phase>
+            <phase>${older-boot.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
               <reportNameSuffix>4.1</reportNameSuffix>
+              <groups>any() | none()</groups>
               <systemPropertyVariables>
                 <spring-boot.version>4.1.3</spring-boot.version>
               </systemPropertyVariables>
@@ -249,39 +257,114 @@
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.data:*</classpathDependencyExclude>
+                <classpathDependencyExclude>ch.qos.logback:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.zaxxer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>commons-logging:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.lettuce:*</classpathDependencyExclude>
+                <classpathDependencyExclude>jakarta.annotation:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.apache.logging.log4j:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.yaml:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
-                <additionalClasspathDependency>
+                <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-starter-jdbc</artifactId>
                   <version>4.1.3</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-starter-data-redis</artifactId>
                   <version>4.1.3</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>org.springframework.boot</groupId>
-                  <artifactId>spring-boot-health</artifactId>
-                  <version>4.1.3</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.projectreactor</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-test</artifactId>
                   <version>4.1.3</version>
-                </additionalClasspathDependency>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-orm</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-r2dbc</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-test</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-web</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webflux</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webmvc</artifactId>
+                  <version>7.0.11</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-health</artifactId>
+                  <version>4.1.3</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>
           <execution>
             <id>spring-boot-3.5</id>
-            <phase>test</phase>
+            <phase>${older-boot.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
               <reportNameSuffix>3.5</reportNameSuffix>
+              <groups>any() | none()</groups>
               <systemPropertyVariables>
                 <spring-boot.version>3.5.16</spring-boot.version>
               </systemPropertyVariables>
@@ -289,18 +372,108 @@
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.data:*</classpathDependencyExclude>
+                <classpathDependencyExclude>ch.qos.logback:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.zaxxer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>commons-logging:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.lettuce:*</classpathDependencyExclude>
+                <classpathDependencyExclude>jakarta.annotation:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.apache.logging.log4j:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.yaml:*</classpathDependencyExclude>
+                <classpathDependencyExclude>jakarta.persistence:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.hibernate.orm:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
-                <additionalClasspathDependency>
+                <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-starter-jdbc</artifactId>
                   <version>3.5.16</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-data-redis</artifactId>
+                  <version>3.5.16</version>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.projectreactor</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-test</artifactId>
                   <version>3.5.16</version>
-                </additionalClasspathDependency>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-orm</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-r2dbc</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-test</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-web</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webflux</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webmvc</artifactId>
+                  <version>6.2.19</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.hibernate.orm</groupId>
+                  <artifactId>hibernate-core</artifactId>
+                  <version>6.6.53.Final</version>
+                  <exclusions>
+                    <exclusion><groupId>org.jboss.logging</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>net.bytebuddy</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.antlr</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
               </additionalClasspathDependencies>
               <excludes>
                 <!-- what the starter offers with Spring Boot 4 alone -->
@@ -312,4 +485,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>wide</id>
+      <properties>
+        <older-boot.phase>test</older-boot.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>full</id>
+      <properties>
+        <older-boot.phase>test</older-boot.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>
