@@ -5,27 +5,46 @@ import io.polylock.LockBackendException;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.BeanFactory;
 
 /** Opens the lock manager of the application on the store of {@code polylock.url}, or on a connection that exists. */
 final class LockManagerOpener {
 
+    private static final Log LOG = LogFactory.getLog(LockManagerOpener.class);
+
+    /** Longer than a usual request, because the first one loads the client while the application starts. */
+    private static final Duration FIRST_ANSWER_WITHIN = Duration.ofSeconds(5);
+
     private LockManagerOpener() {}
 
-    static LockManager open(PolylockProperties properties, List<LockStore> stores, List<LockListener> listeners) {
+    static LockManager open(
+            PolylockProperties properties, List<LockStore> stores, List<LockListener> listeners, BeanFactory beans) {
         LockManager manager;
         try {
             ManagerOptions options = properties.managerOptions(listeners);
             manager = properties.url().isBlank()
                     ? LockManager.of(onlyOne(stores).backend().get(), options)
-                    : LockManager.open(properties.url(), options);
+                    : LockManager.of(openUrl(properties, beans), options);
         } catch (IllegalArgumentException e) {
             throw new InvalidSetupException(
                     "Polylock cannot open its store (" + e.getMessage() + ")", "correct the properties polylock.*");
         }
-        warmUp(manager, properties);
+        warmUp(manager);
         return manager;
+    }
+
+    private static LockBackend openUrl(PolylockProperties properties, BeanFactory beans) {
+        BackendUrl url = properties.applyTo(properties.url());
+        return url.scheme().equals("jdbc")
+                ? JdbcStore.open(() -> LockBackend.open(url), properties, beans)
+                : LockBackend.open(url);
     }
 
     private static LockStore onlyOne(List<LockStore> stores) {
@@ -46,14 +65,18 @@ final class LockManagerOpener {
         return stores.get(0);
     }
 
-    /** Connects in the background, so that neither the start nor the first lock waits for it. */
-    private static void warmUp(LockManager manager, PolylockProperties properties) {
+    /** Connects in the background, so that neither the start nor the first lock waits for it, and logs a failure. */
+    private static void warmUp(LockManager manager) {
         Thread thread = new Thread(
                 () -> {
                     try {
-                        manager.ping(properties.answerWithin());
-                    } catch (LockBackendException | IllegalStateException e) {
-                        // The first lock reports a store that does not answer. The application may also have ended.
+                        manager.ping(FIRST_ANSWER_WITHIN);
+                    } catch (LockBackendException e) {
+                        LOG.warn(
+                                "Polylock could not use its store at the start. Check the store, and its address and login in"
+                                        + " polylock.url or in the connection of the application: " + e.getMessage());
+                    } catch (IllegalStateException e) {
+                        // The application has ended.
                     }
                 },
                 "polylock-warm-up");

@@ -8,6 +8,7 @@ import java.util.function.Supplier;
  * A store that the application is connected to, and that could keep its locks.
  *
  * @param description the connection and the module that uses it, for messages
+ * @param connection the type of the beans that must stay open for as long as the manager
  * @param backend opens the backend on that connection
  */
-record LockStore(String description, Supplier<LockBackend> backend) {}
+record LockStore(String description, Class<?> connection, Supplier<LockBackend> backend) {}

@@ -2,19 +2,18 @@
 package io.polylock.spring;
 
 import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.JdbcOptions;
 import io.polylock.redis.RedisLockBackend;
 import io.polylock.redisson.RedissonLockBackend;
-import io.polylock.spi.BackendUrl;
-import io.polylock.spi.LockBackend;
 import javax.sql.DataSource;
 import org.redisson.api.RedissonClient;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
  * Finds the stores that the application is connected to. Providers keep a connection closed that is not used for locks.
@@ -30,9 +29,11 @@ final class LockStoreConfiguration {
     static class OnRedisson {
 
         @Bean
-        LockStore polylockRedissonStore(ObjectProvider<RedissonClient> client) {
-            return new LockStore(
-                    "the RedissonClient with lock-redisson", () -> RedissonLockBackend.of(client.getObject()));
+        LockStore polylockRedissonStore(ObjectProvider<RedissonClient> client, PolylockProperties properties) {
+            return new LockStore("the RedissonClient with lock-redisson", RedissonClient.class, () -> {
+                properties.requireNoKeyPrefix("lock-redisson");
+                return RedissonLockBackend.of(client.getObject());
+            });
         }
     }
 
@@ -42,25 +43,43 @@ final class LockStoreConfiguration {
     static class OnDataSource {
 
         @Bean
-        LockStore polylockJdbcStore(ObjectProvider<DataSource> dataSource) {
-            return new LockStore("the DataSource with lock-jdbc", () -> JdbcLockBackend.of(dataSource.getObject()));
+        LockConnections polylockConnections(PolylockProperties properties) {
+            return new LockConnections(properties);
+        }
+
+        @Bean
+        LockStore polylockJdbcStore(
+                ObjectProvider<DataSource> dataSource,
+                LockConnections connections,
+                PolylockProperties properties,
+                BeanFactory beans) {
+            return new LockStore(
+                    "the DataSource with lock-jdbc",
+                    DataSource.class,
+                    () -> JdbcStore.open(
+                            () -> JdbcLockBackend.of(
+                                    connections.open(dataSource.getObject()), new JdbcOptions(properties.table())),
+                            properties,
+                            beans));
         }
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(
-            value = {DataRedisConnectionDetails.class, RedisLockBackend.class},
-            // Spring Boot 4.0 has the first class without the methods that this configuration needs.
-            name = "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails$MasterReplica")
-    @ConditionalOnSingleCandidate(DataRedisConnectionDetails.class)
+    @ConditionalOnClass({RedisConnectionFactory.class, RedisLockBackend.class})
+    @ConditionalOnSingleCandidate(RedisConnectionFactory.class)
     static class OnSpringDataRedis {
 
         @Bean
-        LockStore polylockRedisStore(ObjectProvider<DataRedisConnectionDetails> details, Environment environment) {
+        LockStore polylockRedisStore(ObjectProvider<RedisConnectionFactory> factory, PolylockProperties properties) {
             return new LockStore(
-                    "the Redis of spring.data.redis with lock-redis-simple",
-                    () -> LockBackend.open(BackendUrl.parse(RedisUrlOfApplication.of(
-                            details.getObject(), environment.getProperty("spring.data.redis.url", "")))));
+                    "the RedisConnectionFactory with lock-redis-simple",
+                    RedisConnectionFactory.class,
+                    () -> RedisOfApplication.of(factory.getObject()).open(properties));
+        }
+
+        @Bean
+        static LettucePoolDefault polylockLettucePoolDefault() {
+            return new LettucePoolDefault();
         }
     }
 }

@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import io.polylock.LockListener;
 import io.polylock.LockManager;
+import io.polylock.ManagerOptions;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -13,10 +14,13 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.core.type.AnnotationMetadata;
@@ -32,6 +36,7 @@ import org.springframework.core.type.AnnotationMetadata;
             "org.redisson.spring.starter.RedissonAutoConfigurationV2",
             "org.redisson.spring.starter.RedissonAutoConfigurationV4",
             "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration",
+            "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration",
             "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
             "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration",
             "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
@@ -84,11 +89,33 @@ public final class PolylockAutoConfiguration {
         LockManager polylockManager(
                 PolylockProperties properties,
                 ObjectProvider<LockStore> stores,
-                ObjectProvider<LockListener> listeners) {
+                ObjectProvider<LockListener> listeners,
+                BeanFactory beans) {
             return LockManagerOpener.open(
                     properties,
                     stores.orderedStream().toList(),
-                    listeners.orderedStream().toList());
+                    listeners.orderedStream().toList(),
+                    beans);
+        }
+
+        /** The properties and the listeners, for a manager that the application declares. */
+        @Bean
+        @Lazy
+        @ConditionalOnMissingBean
+        ManagerOptions polylockManagerOptions(PolylockProperties properties, ObjectProvider<LockListener> listeners) {
+            return properties.managerOptions(listeners.orderedStream().toList());
+        }
+
+        @Bean
+        @Lazy
+        @DependsOnDatabaseInitialization
+        JdbcStore.Migrations polylockMigrations() {
+            return new JdbcStore.Migrations();
+        }
+
+        @Bean
+        ManagerLifetime polylockManagerLifetime(ConfigurableApplicationContext context) {
+            return new ManagerLifetime(context);
         }
     }
 

@@ -3,6 +3,9 @@ package io.polylock.spring;
 
 import io.polylock.LockListener;
 import io.polylock.ManagerOptions;
+import io.polylock.spi.BackendUrl;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -18,6 +21,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param label Text that tells operators who holds a lock. By default, the host name and the process id.
  * @param answerWithin Time limit of one request to the store.
  * @param closeGrace Time that the application waits at shutdown for the release of its locks.
+ * @param keyPrefix Start of the keys in Redis. Processes exclude each other only if they use the same prefix.
+ * @param table Table in PostgreSQL. Processes exclude each other only if they use the same table.
+ * @param createTable Whether a missing table is created at the start.
+ * @param poolSize Maximum size of the pool that the locks get with the settings of the DataSource.
+ * @param sharePool Whether the locks use the DataSource itself, where they compete with transactions for connections.
  */
 @ConfigurationProperties("polylock")
 record PolylockProperties(
@@ -26,7 +34,15 @@ record PolylockProperties(
         @DefaultValue("30s") Duration ttl,
         @DefaultValue("") String label,
         @DefaultValue("2s") Duration answerWithin,
-        @DefaultValue("10s") Duration closeGrace) {
+        @DefaultValue("10s") Duration closeGrace,
+        @DefaultValue(DEFAULT_PREFIX) String keyPrefix,
+        @DefaultValue(DEFAULT_TABLE) String table,
+        @DefaultValue("false") boolean createTable,
+        @DefaultValue("4") int poolSize,
+        @DefaultValue("false") boolean sharePool) {
+
+    private static final String DEFAULT_PREFIX = "lock:";
+    private static final String DEFAULT_TABLE = "public.polylock";
 
     /** Does not show the URL, which may contain a password. */
     @Override
@@ -38,5 +54,37 @@ record PolylockProperties(
         ManagerOptions defaults = ManagerOptions.DEFAULTS;
         return new ManagerOptions(
                 label.isBlank() ? defaults.label() : label, answerWithin, closeGrace, defaults.clock(), listeners);
+    }
+
+    /** Adds the table or the key prefix to a URL. A default is left out, so that the URL may have the option itself. */
+    BackendUrl applyTo(String storeUrl) {
+        BackendUrl parsed = BackendUrl.parse(storeUrl);
+        return switch (parsed.scheme()) {
+            case "memory" -> parsed;
+            case "jdbc" -> table.equals(DEFAULT_TABLE) ? parsed : withOption(storeUrl, "polylock.table", table);
+            default -> {
+                if (parsed.hosts().isEmpty()) {
+                    // In a list of URLs, the option would reach only the last node of the quorum.
+                    requireNoKeyPrefix("a URL of this form");
+                }
+                yield keyPrefix.equals(DEFAULT_PREFIX) ? parsed : withOption(storeUrl, "prefix", keyPrefix);
+            }
+        };
+    }
+
+    /** Refuses a prefix for a store without one, because applications that it should separate would share their locks. */
+    void requireNoKeyPrefix(String store) {
+        if (!keyPrefix.equals(DEFAULT_PREFIX)) {
+            throw new IllegalArgumentException("polylock.key-prefix has no effect with " + store);
+        }
+    }
+
+    private static BackendUrl withOption(String url, String name, String value) {
+        return BackendUrl.parse(url.strip() + (url.contains("?") ? "&" : "?") + name + "=" + encoded(value));
+    }
+
+    static String encoded(String text) {
+        // URLEncoder writes a space as a plus, which is only correct in forms.
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

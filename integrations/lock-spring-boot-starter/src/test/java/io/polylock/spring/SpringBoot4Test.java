@@ -6,22 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
-import io.polylock.spi.BackendUrl;
-import io.polylock.spi.LockBackend;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
-import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.SslStoreBundle;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.resilience.annotation.EnableResilientMethods;
@@ -34,59 +27,12 @@ class SpringBoot4Test {
             .withConfiguration(
                     AutoConfigurations.of(PolylockAutoConfiguration.class, DataRedisAutoConfiguration.class));
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
-            port=1                                        | redis://localhost:1/0
-            host=::1,password=p@ss,database=3             | redis://:p%40ss@[::1]:6379/3
-            username=u,password=p w,ssl.enabled=true      | rediss://u:p%20w@localhost:6379/0
-            url=rediss://u:p@db:1/2                       | rediss://u:p@db:1/2
-            cluster.nodes=a:1;b:2,password=p              | redis+cluster://:p@a:1,b:2
-            sentinel.nodes=a:1;b:2,sentinel.master=m      | redis+sentinel://a:1,b:2/m/0
-            sentinel.nodes=a:1,sentinel.master=m,sentinel.username=u,sentinel.password=p | redis+sentinel://a:1/m/0?sentinelPassword=p&sentinelUser=u
-            """)
-    void usesTheRedisOfSpringData(String properties, String url) {
-        String[] given = ("spring.data.redis." + properties.replace(",", ",spring.data.redis."))
-                .replace(';', ',')
-                .split(",(?=spring)", -1);
-
-        // The manager of the starter would connect to these servers.
-        runner.withBean(LockManager.class, () -> LockManager.open("memory:urls"))
-                .withPropertyValues(given)
-                .run(context -> {
-                    assertThat(context).hasNotFailed().hasSingleBean(LockStore.class);
-                    assertThat(RedisUrlOfApplication.of(
-                                    context.getBean(DataRedisConnectionDetails.class),
-                                    context.getEnvironment().getProperty("spring.data.redis.url", "")))
-                            .isEqualTo(url);
-                    LockBackend.open(BackendUrl.parse(url)).close();
-                });
-    }
-
     @Test
     void refusesARedisConnectionThatNoUrlDescribes() {
         runner.withPropertyValues("spring.data.redis.masterreplica.nodes=a:1")
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
                         .hasMessageContainingAll("a fixed list of replicas", "set polylock.url"));
-
-        SslBundle bundle = SslBundle.of(SslStoreBundle.of(null, "secret", null));
-        runner.withBean(DataRedisConnectionDetails.class, () -> new DataRedisConnectionDetails() {
-                    @Override
-                    public SslBundle getSslBundle() {
-                        return bundle;
-                    }
-
-                    @Override
-                    public Standalone getStandalone() {
-                        return Standalone.of("127.0.0.1", 1);
-                    }
-                })
-                .run(context -> assertThat(context.getStartupFailure())
-                        .rootCause()
-                        .hasMessageContainingAll("an SSL bundle", "set polylock.url"));
     }
 
     @Test

@@ -5,17 +5,33 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.TestCertificates;
+import io.polylock.servers.testing.Eventually;
+import java.net.URI;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -104,6 +120,54 @@ class StoresIT {
             boolean locked = context.getBean(Orders.class)
                     .with(42, () -> client.getLock("orders/42").isLocked());
             assertThat(locked).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lettuce", "jedis"})
+    @Tag("setup")
+    void usesTheServerOfABeanWithAnSslBundleAndAKeyPrefix(String client) {
+        TestCertificates certificates = TestCertificates.create();
+        try (RedisServer redis = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(certificates))) {
+            int port = URI.create(redis.url()).getPort();
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(
+                            PolylockAutoConfiguration.class,
+                            DataRedisAutoConfiguration.class,
+                            SslAutoConfiguration.class))
+                    .withBean(Orders.class)
+                    .withBean(
+                            RedisStandaloneConfiguration.class,
+                            () -> new RedisStandaloneConfiguration("127.0.0.1", port))
+                    .withPropertyValues(
+                            "polylock.key-prefix=a&b:",
+                            "spring.data.redis.port=" + port,
+                            "spring.data.redis.database=3",
+                            "spring.data.redis.client-type=" + client,
+                            "spring.data.redis.ssl.bundle=redis",
+                            "spring.ssl.bundle.jks.redis.truststore.location=file:" + certificates.trustStore(),
+                            "spring.ssl.bundle.jks.redis.truststore.password=" + TestCertificates.PASSWORD)
+                    .run(context -> {
+                        StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
+                        Set<String> keys = context.getBean(Orders.class).with(42, () -> template.keys("*"));
+                        assertThat(keys).contains("a&b:orders/42");
+                    });
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void logsARefusedLoginAtTheStart(CapturedOutput output) {
+        try (RedisServer redis = RedisServer.start(RedisServerOptions.DEFAULTS.withPassword("right"))) {
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
+                    .withPropertyValues("polylock.url=redis://:s3cret@127.0.0.1:" + redis.port())
+                    .run(context -> {
+                        assertThat(context).hasNotFailed();
+                        Eventually.until(
+                                Duration.ofSeconds(10), () -> output.getAll().contains("password"));
+                        assertThat(output).contains("at the start").doesNotContain("s3cret");
+                    });
         }
     }
 }
