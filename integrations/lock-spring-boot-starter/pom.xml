@@ -367,6 +367,8 @@
               <groups>any() | none()</groups>
               <systemPropertyVariables>
                 <spring-boot.version>3.5.16</spring-boot.version>
+                <!-- it would replace the DataSource, because the tests have an R2DBC driver -->
+                <spring.autoconfigure.exclude>org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration</spring.autoconfigure.exclude>
               </systemPropertyVariables>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
