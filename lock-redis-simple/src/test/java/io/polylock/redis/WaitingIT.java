@@ -54,7 +54,10 @@ class WaitingIT {
             }
             assertThat(held.isHeld()).isTrue();
             System.out.println("requests of 100 threads that waited " + wait + ": " + proxy.requests());
-            return proxy.requests();
+            // The manager polls while it opens the connection for the subscription, however long that takes.
+            List<String> requests = proxy.requests();
+            assertThat(requests).contains("SUBSCRIBE");
+            return requests.subList(requests.indexOf("SUBSCRIBE") + 1, requests.size());
         }
     }
 

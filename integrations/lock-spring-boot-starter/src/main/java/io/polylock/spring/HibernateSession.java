@@ -38,7 +38,7 @@ record HibernateSession(SessionImplementor session) {
      * pending changes, all are only compared with the database, because a refresh cascades and would drop those changes. The same
      * holds if the method gets a collection of an entity, which a refresh would replace.
      *
-     * @throws OptimisticLockingFailureException if that comparison finds an outdated entity
+     * @throws OptimisticLockingFailureException if an entity is outdated and cannot be refreshed
      */
     void refresh(LockedCall call, OneTimeWarnings warnings) {
         LockedMethod method = call.method();
@@ -51,7 +51,7 @@ record HibernateSession(SessionImplementor session) {
         boolean getsCollection =
                 Stream.of(call.invocation().getArguments()).anyMatch(PersistentCollection.class::isInstance);
         if (entities.isEmpty() || !(getsCollection || session.isDirty())) {
-            entities.forEach(entity -> refresh(entity.getKey()));
+            entities.forEach(entity -> refresh(entity.getKey(), entity.getValue(), method));
             return;
         }
         warnings.warn("@Locked cannot refresh the entities for " + method
@@ -60,20 +60,25 @@ record HibernateSession(SessionImplementor session) {
                 + " one is outdated, and loaded collections may be outdated: " + EntityManagers.REMEDY);
         for (Map.Entry<Object, EntityEntry> entity : entities) {
             if (isOutdated(entity.getKey(), entity.getValue())) {
-                throw new OptimisticLockingFailureException(
-                        method + " did not run, because a " + entity.getValue().getEntityName()
-                                + " from before its lock is outdated, and a refresh would drop changes of the caller: "
-                                + EntityManagers.REMEDY);
+                throw outdated(method, entity.getValue(), "a refresh would drop changes of the caller");
             }
         }
     }
 
-    private void refresh(Object entity) {
+    private static RuntimeException outdated(LockedMethod method, EntityEntry entry, String obstacle) {
+        return new OptimisticLockingFailureException(method + " did not run, because a " + entry.getEntityName()
+                + " from before its lock is outdated, and " + obstacle + ": " + EntityManagers.REMEDY);
+    }
+
+    private void refresh(Object entity, EntityEntry entry, LockedMethod method) {
         try {
             if (session.contains(entity)) {
                 session.refresh(entity);
             }
         } catch (EntityNotFoundException | UnresolvableObjectException deleted) {
+            if (entry.getPersister().getDatabaseSnapshot(entry.getId(), session) != null) {
+                throw outdated(method, entry, "its refresh cascades to a deleted entity"); // Hibernate 6
+            }
             session.detach(entity);
         }
     }

@@ -18,8 +18,10 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
 
     /** The starter looks for these by name. */
     private static final List<String> OPTIONAL_CLASSES = List.of(
+            "jakarta.persistence.EntityManager",
             "kotlinx.coroutines.reactor.MonoKt",
             "org.hibernate.Session",
+            "org.springframework.orm.jpa.EntityManagerHolder",
             "org.springframework.transaction.ReactiveTransaction",
             "org.springframework.transaction.TransactionDefinition",
             "reactor.core.publisher.Flux",
@@ -29,6 +31,11 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
         hints.resources().registerPattern("io/polylock/jdbc/polylock.sql");
         hints.reflection().registerType(LockKey.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+        hints.reflection()
+                .registerTypeIfPresent(
+                        loader,
+                        "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
+                        type -> type.withField("configuration"));
         OPTIONAL_CLASSES.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name));
     }
 

@@ -4,11 +4,18 @@ package io.polylock.spring;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.polylock.LockManager;
 import io.polylock.micrometer.PolylockMetrics;
+import io.polylock.shedlock.MigratingLockProvider;
 import io.polylock.shedlock.PolylockLockProvider;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -100,6 +107,24 @@ final class OptionalConfiguration {
         @ConditionalOnMissingBean(LockProvider.class)
         PolylockLockProvider polylockLockProvider(LockManager manager) {
             return new PolylockLockProvider(manager);
+        }
+
+        @Bean
+        SmartInitializingSingleton polylockLockProviderNotice(ListableBeanFactory beans) {
+            return () -> {
+                Set<String> others = beans.getBeansOfType(LockProvider.class).entrySet().stream()
+                        .filter(bean -> !(bean.getValue() instanceof PolylockLockProvider
+                                || bean.getValue() instanceof MigratingLockProvider))
+                        .map(Map.Entry::getKey)
+                        .collect(Collectors.toSet());
+                if (!others.isEmpty()) {
+                    LogFactory.getLog(PolylockLockProvider.class)
+                            .warn(
+                                    "The LockProvider beans " + others
+                                            + " replace that of Polylock, so ShedLock's jobs use"
+                                            + " Polylock only if they delegate to it: remove them, or use a MigratingLockProvider");
+                }
+            };
         }
     }
 }

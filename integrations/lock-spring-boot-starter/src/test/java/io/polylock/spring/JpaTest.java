@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.hibernate.Version;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -157,6 +158,12 @@ class JpaTest {
         otherProcess.update("DELETE FROM account WHERE id = 2");
         otherProcess.update("UPDATE account SET balance = 100");
 
+        if (Version.getVersionString().startsWith("6.")) {
+            assertThatExceptionOfType(OptimisticLockingFailureException.class)
+                    .isThrownBy(() -> bank.run(() -> parent.balance++))
+                    .withMessageContaining("cascades to a deleted entity");
+            return;
+        }
         bank.run(() -> {
             assertThat(account(2)).isNull();
             assertThat(parent.children).isEmpty();
