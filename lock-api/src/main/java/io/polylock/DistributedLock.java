@@ -260,7 +260,8 @@ public final class DistributedLock {
      *
      * @param lease a lease with the manager and the name of this lock
      * @throws LeaseLostException if the lease is no longer held
-     * @throws LockBackendException if the store did not answer or refused the request; the lease keeps its options
+     * @throws LockBackendException if the store did not answer or refused the request; the lease keeps its options,
+     *     although the store may have the new TTL
      * @throws IllegalArgumentException if the lease is of another lock, or if the options contradict each other
      */
     public void extend(Lease lease) {

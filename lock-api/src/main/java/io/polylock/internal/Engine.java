@@ -89,16 +89,21 @@ public final class Engine {
 
     /** Waits for the lock on the calling thread. */
     public LeaseHandle acquire(LockName name, LockOptions options, Duration wait) throws InterruptedException {
-        return acquire(name, options, wait, Duration.ZERO);
+        return acquire(name, options, wait, Duration.ZERO, Duration.ZERO);
     }
 
     /** Waits on the calling thread. The first request has the full time limit, so that a short wait also gets a free lock. */
     public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
             throws InterruptedException {
-        return acquire(name, options, wait, answerWithin);
+        return acquire(name, options, wait, answerWithin, Duration.ZERO);
     }
 
-    private LeaseHandle acquire(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
+    private LeaseHandle acquire(
+            LockName name,
+            LockOptions options,
+            Duration wait,
+            Duration leastFirstTimeLimit,
+            Duration timeOfEarlierLocks)
             throws InterruptedException {
         Checks.notNegative("a wait", wait);
         options.checkTogether(engineSettings);
@@ -110,6 +115,7 @@ public final class Engine {
         managerLifecycle.callStarted(runningCall);
         try {
             Waiter waiter = new Waiter(name, options, clock.nanoTime(), wait, pause::wake);
+            waiter.continuesAfter(timeOfEarlierLocks);
             return new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter)
                     .acquire(pause, leastFirstTimeLimit);
         } finally {
@@ -160,7 +166,8 @@ public final class Engine {
         try {
             for (Map.Entry<String, LockOptions> lock : locks.entrySet()) {
                 LockName name = new LockName(lock.getKey());
-                leases.addFirst(acquire(name, lock.getValue(), remainingWait(name, wait, startNanos)));
+                Duration remaining = remainingWait(name, wait, startNanos);
+                leases.addFirst(acquire(name, lock.getValue(), remaining, Duration.ZERO, wait.minus(remaining)));
             }
             leases.forEach(LeaseHandle::requireHeld);
         } catch (InterruptedException | RuntimeException | Error e) {

@@ -5,6 +5,8 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockTimeoutException;
 import io.polylock.ManagerOptions;
+import io.polylock.internal.DelegatingClock;
+import io.polylock.internal.DelegatingClock.DelegatingWorkers;
 import io.polylock.internal.Engine;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -91,6 +94,21 @@ final class CheckedManager {
 
         Config withUndoCapacity(int capacity) {
             return new Config(clock, backend, CheckedManager.settings(capacity, Optional.empty()));
+        }
+
+        /** Subscribes on the thread of the waiter. That leaves out the schedules in which a subscription overlaps its requests. */
+        Config withDirectSubscriptions() {
+            return withClock(real -> new DelegatingClock(real) {
+                @Override
+                public Workers newWorkers(String prefix) {
+                    return new DelegatingWorkers(real.newWorkers(prefix)) {
+                        @Override
+                        public Executor lane(String name, int threads) {
+                            return name.equals("subscription") ? Runnable::run : super.lane(name, threads);
+                        }
+                    };
+                }
+            });
         }
     }
 

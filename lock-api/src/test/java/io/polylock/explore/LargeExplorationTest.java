@@ -43,6 +43,10 @@ class LargeExplorationTest {
 
     @Test
     void queuesWithMoreSteps() {
+        assertNoViolation(
+                "release, subscription in the background, fault",
+                ALL_ORDERS.withFaults(1),
+                QueueExplorationTest::waiterOfAnotherManager);
         assertNoViolation("expiry, release, waiter", ALL_ORDERS, QueueExplorationTest::leaseExpires);
         assertNoViolation(
                 "release, waiter of another manager interrupted",

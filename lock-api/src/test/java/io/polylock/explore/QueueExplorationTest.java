@@ -27,6 +27,9 @@ class QueueExplorationTest {
     private static final CheckedManager.Config LONG_PAUSES =
             CheckedManager.Config.DEFAULT.withPauses(Duration.ofSeconds(5));
 
+    /** For large scenarios, in which the thread of a subscription would multiply the schedules. */
+    private static final CheckedManager.Config DIRECT = LONG_PAUSES.withDirectSubscriptions();
+
     /** Starts a thread that waits for the lock and releases it. It must get the lock, unless its manager is closed. */
     private static void mustAcquire(ScenarioRun run, CheckedManager manager, String thread) {
         List<Boolean> acquired = new ArrayList<>();
@@ -70,8 +73,13 @@ class QueueExplorationTest {
     }
 
     static void waiterOfAnotherManager(ScenarioRun run) throws InterruptedException {
-        CheckedLease lease = run.manager("m", LONG_PAUSES).acquireBeforeStart(NOT_RENEWED);
-        CheckedManager other = run.manager("n", LONG_PAUSES);
+        waiterOfAnotherManager(run, LONG_PAUSES);
+    }
+
+    private static void waiterOfAnotherManager(ScenarioRun run, CheckedManager.Config config)
+            throws InterruptedException {
+        CheckedLease lease = run.manager("m", config).acquireBeforeStart(NOT_RENEWED);
+        CheckedManager other = run.manager("n", config);
         run.thread("holder", lease::release);
         mustAcquire(run, other, "waiter");
     }
@@ -88,13 +96,13 @@ class QueueExplorationTest {
         assertNoViolation(
                 "release, waiter of another manager, fault",
                 ALL_ORDERS.withFaults(1),
-                QueueExplorationTest::waiterOfAnotherManager);
+                run -> waiterOfAnotherManager(run, DIRECT));
     }
 
     static void waitersOfTwoManagers(ScenarioRun run) throws InterruptedException {
-        CheckedManager manager = run.manager("m", LONG_PAUSES);
+        CheckedManager manager = run.manager("m", DIRECT);
         CheckedLease lease = manager.acquireBeforeStart(NOT_RENEWED);
-        CheckedManager other = run.manager("n", LONG_PAUSES);
+        CheckedManager other = run.manager("n", DIRECT);
         run.thread("holder", lease::release);
         mustAcquire(run, manager, "waiter of m");
         mustAcquire(run, other, "waiter of n");
@@ -155,8 +163,8 @@ class QueueExplorationTest {
     }
 
     static void firstWaiterOfAnotherManagerIsInterrupted(ScenarioRun run) throws InterruptedException {
-        CheckedLease lease = run.manager("m", LONG_PAUSES).acquireBeforeStart(NOT_RENEWED);
-        CheckedManager other = run.manager("n", LONG_PAUSES);
+        CheckedLease lease = run.manager("m", DIRECT).acquireBeforeStart(NOT_RENEWED);
+        CheckedManager other = run.manager("n", DIRECT);
         run.thread("holder", lease::release);
         mayAcquire(run, other, "waiter", LONG);
         run.thread("interrupter", () -> run.interrupt("waiter"));
@@ -229,7 +237,7 @@ class QueueExplorationTest {
     }
 
     static void leaseExpires(ScenarioRun run) throws InterruptedException {
-        CheckedManager manager = run.manager("m", LONG_PAUSES);
+        CheckedManager manager = run.manager("m", DIRECT);
         CheckedLease lease = manager.acquireBeforeStart(LeaseExplorationTest.TTL_OF_A_MINUTE);
         run.thread("holder", () -> {
             run.sleep(LeaseExplorationTest.VALIDITY);
@@ -239,7 +247,7 @@ class QueueExplorationTest {
     }
 
     static void tryAcquireCompetes(ScenarioRun run) throws InterruptedException {
-        CheckedManager manager = run.manager("m", LONG_PAUSES);
+        CheckedManager manager = run.manager("m", DIRECT);
         CheckedLease lease = manager.acquireBeforeStart(NOT_RENEWED);
         run.thread("holder", lease::release);
         run.thread("caller of tryAcquire", () -> manager.tryAcquire(NOT_RENEWED).ifPresent(CheckedLease::release));

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.Leases;
+import io.polylock.LockBackendException;
 import io.polylock.LockTimeoutException;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Inspection;
@@ -250,5 +251,26 @@ class AcquireAllTest {
         assertThat(engineFixture.clock.nanoTime()).isEqualTo(EngineFixture.TIMEOUT.toNanos());
         engineFixture.clock.advance(Duration.ofSeconds(3));
         assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aCallWhoseFirstLockHasUsedUpTheWaitTimesOutInsteadOfBlamingTheStore() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofMillis(990));
+        engineFixture.backend.onAcquire(step -> {
+            LockRequest request =
+                    ScriptedBackend.last(engineFixture.backend.acquires).request();
+            if (request.name().value().equals("second")) {
+                engineFixture.blockFor(request.answerWithin());
+                throw ScriptedBackend.noAnswer();
+            }
+            return step.get();
+        });
+
+        assertThat(engineFixture.failureOf(() ->
+                        engineFixture.manager.acquireAll(List.of(EngineFixture.NAME, "second"), Duration.ofSeconds(1))))
+                .isInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.failureOf(
+                        () -> engineFixture.manager.acquireAll(List.of("free", "second"), Duration.ofSeconds(1))))
+                .isInstanceOf(LockBackendException.class);
     }
 }

@@ -120,4 +120,22 @@ class ExtendTest {
             }
         }
     }
+
+    @Test
+    void aLostAnswerDoesNotUseUpAShortLease() throws Exception {
+        Lease lease = engineFixture.acquire(lock.withTtl(SECOND));
+        engineFixture.backend.onRenew(step -> {
+            engineFixture.backend.onRenew(Supplier::get);
+            engineFixture.blockFor(ScriptedBackend.last(engineFixture.backend.renewals)
+                    .request()
+                    .answerWithin());
+            throw ScriptedBackend.noAnswer();
+        });
+
+        assertThat(engineFixture.failureOf(Executors.callable(() -> lock.extend(lease))))
+                .isInstanceOf(LockBackendException.class);
+
+        engineFixture.clock.advance(EngineFixture.TTL);
+        assertThat(lease.isHeld()).isTrue();
+    }
 }

@@ -38,7 +38,7 @@ class TransferServiceIT {
     private static Optional<TestDatabase> started = Optional.empty();
 
     @BeforeAll
-    static void start() {
+    static void start() throws Exception {
         started = Optional.of(new TestDatabase());
         startProcess();
         // The first process creates the tables.
@@ -46,6 +46,11 @@ class TransferServiceIT {
         startProcess();
         startProcess();
         PROCESSES.forEach(ServiceProcess::awaitReady);
+        // The first transfer of a process loads classes while it holds its locks, for longer than other calls wait.
+        for (ServiceProcess process : PROCESSES) {
+            assertThat(await(process.post("/transfers", transfer(1, 2))).statusCode())
+                    .isEqualTo(200);
+        }
     }
 
     private static void startProcess() {

@@ -4,14 +4,13 @@ package io.polylock.spring;
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.spi.LockBackend;
-import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.BeanFactory;
 
-/** Opens the PostgreSQL backend after its table has been created. */
+/** Creates the table of the PostgreSQL backend before other beans get the manager. */
 final class JdbcStore {
 
     private static final Log LOG = LogFactory.getLog(JdbcStore.class);
@@ -21,11 +20,13 @@ final class JdbcStore {
 
     private JdbcStore() {}
 
-    static LockBackend open(Supplier<LockBackend> opener, PolylockProperties properties, BeanFactory beans) {
+    static void prepare(LockBackend backend, PolylockProperties properties, BeanFactory beans) {
+        if (!(backend instanceof JdbcLockBackend jdbc)) {
+            return;
+        }
         properties.requireNoKeyPrefix("lock-jdbc");
         runMigrations(beans);
-        LockBackend backend = opener.get();
-        if (properties.createTable() && backend instanceof JdbcLockBackend jdbc) {
+        if (properties.createTable()) {
             try {
                 jdbc.createTable();
             } catch (LockBackendException e) {
@@ -33,7 +34,6 @@ final class JdbcStore {
                         + "): correct the cause and restart, or run io/polylock/jdbc/polylock.sql");
             }
         }
-        return backend;
     }
 
     /** A declared dependency would be a cycle in an application whose migrations use the manager. */

@@ -24,8 +24,8 @@ import org.springframework.util.ClassUtils;
 record KeyText(String key, ResourceLoader classes) implements MethodResolver {
 
     /** What {@link Object#toString()} returns for an array, a generated class, or the class in the group. */
-    private static final Pattern IDENTITY =
-            Pattern.compile("(?:\\[[BCDFIJSZ]|\\[L[\\w$.]+;|\\$\\$[\\w$/]+|([\\w$.]+\\.[A-Z][\\w$]*))@[0-9a-f]{3}");
+    private static final Pattern IDENTITY = Pattern.compile(
+            "(?:\\[[BCDFIJSZ]|\\[L[\\w$.]+;|\\$\\$(?:Lambda|\\w*CGLIB)[\\w$/]*|([\\w$.]+\\.[A-Z][\\w$]*))@[0-9a-f]{3}");
 
     /** The manager refuses longer text as a name, so it needs no search. */
     private static final int LONGEST_NAME = 2 * 255;

@@ -45,7 +45,8 @@ final class LockConnections implements AutoCloseable {
     /** The settings do not describe the connections of a router, or of a subclass that opens them itself. */
     private static boolean canCopy(DataSource application) {
         try {
-            return !(HAS_SPRING_JDBC && application.isWrapperFor(AbstractRoutingDataSource.class))
+            return ClassUtils.isPresent("com.zaxxer.hikari.HikariDataSource", LockConnections.class.getClassLoader())
+                    && !(HAS_SPRING_JDBC && application.isWrapperFor(AbstractRoutingDataSource.class))
                     && ClassUtils.getMethod(LockPool.behind(application).getClass(), "getConnection")
                                     .getDeclaringClass()
                             == HikariDataSource.class;
@@ -56,6 +57,8 @@ final class LockConnections implements AutoCloseable {
 
     @Override
     public void close() {
-        pools.forEach(LockPool::close);
+        for (LockPool pool : pools) { // no method reference, which would load HikariCP
+            pool.close();
+        }
     }
 }

@@ -5,14 +5,15 @@ import io.polylock.LockBackendException;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
 
 /** Opens the lock manager of the application on the store of {@code polylock.url}, or on a connection that exists. */
 final class LockManagerOpener {
@@ -22,6 +23,8 @@ final class LockManagerOpener {
     /** Longer than a usual request, because the first one loads the client while the application starts. */
     private static final Duration FIRST_ANSWER_WITHIN = Duration.ofSeconds(5);
 
+    private static final ThreadLocal<LockManager> IN_PREPARATION = new ThreadLocal<>();
+
     private LockManagerOpener() {}
 
     static LockManager open(
@@ -29,9 +32,13 @@ final class LockManagerOpener {
         LockManager manager;
         try {
             ManagerOptions options = properties.managerOptions(listeners);
-            manager = properties.url().isBlank()
-                    ? LockManager.of(onlyOne(stores).backend().get(), options)
-                    : LockManager.of(openUrl(properties, beans), options);
+            LockBackend backend = properties.url().isBlank()
+                    ? onlyOne(stores).backend().get()
+                    : LockBackend.open(properties.applyTo(properties.url()));
+            manager = LockManager.of(backend, options);
+            if (ClassUtils.isPresent("io.polylock.jdbc.JdbcLockBackend", LockManagerOpener.class.getClassLoader())) {
+                prepare(manager, () -> JdbcStore.prepare(backend, properties, beans));
+            }
         } catch (IllegalArgumentException e) {
             throw new InvalidSetupException(
                     "Polylock cannot open its store (" + e.getMessage() + ")", "correct the properties polylock.*");
@@ -40,11 +47,21 @@ final class LockManagerOpener {
         return manager;
     }
 
-    private static LockBackend openUrl(PolylockProperties properties, BeanFactory beans) {
-        BackendUrl url = properties.applyTo(properties.url());
-        return url.scheme().equals("jdbc")
-                ? JdbcStore.open(() -> LockBackend.open(url), properties, beans)
-                : LockBackend.open(url);
+    /** Returns the manager whose migrations this thread runs. They may call {@link Locked} methods, but it is no bean yet. */
+    static Optional<LockManager> inPreparation() {
+        return Optional.ofNullable(IN_PREPARATION.get());
+    }
+
+    private static void prepare(LockManager manager, Runnable preparation) {
+        IN_PREPARATION.set(manager);
+        try {
+            preparation.run();
+        } catch (RuntimeException e) {
+            manager.close();
+            throw e;
+        } finally {
+            IN_PREPARATION.remove();
+        }
     }
 
     private static LockStore onlyOne(List<LockStore> stores) {

@@ -48,6 +48,9 @@ final class LockPool extends HikariDataSource {
     /** Replaces the connections of a previous user, whose rights usually end soon after a rotation. */
     @Override
     public Connection getConnection() throws SQLException {
+        if (!Objects.equals(behind(application).getJdbcUrl(), getJdbcUrl())) {
+            return application.getConnection(); // The locks must follow the application to another database.
+        }
         String user = getUsername();
         if (!Objects.equals(lastUser.getAndSet(user), user)) {
             Optional.ofNullable(getHikariPoolMXBean()).ifPresent(HikariPoolMXBean::softEvictConnections);

@@ -7,7 +7,6 @@ import io.polylock.redis.RedisLockBackend;
 import io.polylock.redisson.RedissonLockBackend;
 import javax.sql.DataSource;
 import org.redisson.api.RedissonClient;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -49,18 +48,12 @@ final class LockStoreConfiguration {
 
         @Bean
         LockStore polylockJdbcStore(
-                ObjectProvider<DataSource> dataSource,
-                LockConnections connections,
-                PolylockProperties properties,
-                BeanFactory beans) {
+                ObjectProvider<DataSource> dataSource, LockConnections connections, PolylockProperties properties) {
             return new LockStore(
                     "the DataSource with lock-jdbc",
                     DataSource.class,
-                    () -> JdbcStore.open(
-                            () -> JdbcLockBackend.of(
-                                    connections.open(dataSource.getObject()), new JdbcOptions(properties.table())),
-                            properties,
-                            beans));
+                    () -> JdbcLockBackend.of(
+                            connections.open(dataSource.getObject()), new JdbcOptions(properties.table())));
         }
     }
 

@@ -58,7 +58,8 @@ final class LockedBeanPostProcessor implements BeanPostProcessor {
                             && callbackNames(bean, name).contains(method.getName()))) {
                 throw declaration.noEffect(
                         "Spring calls it without the proxy when it creates or destroys the bean",
-                        "use @EventListener with ApplicationReadyEvent or ContextClosedEvent, or call a @Locked method of another bean");
+                        "use @EventListener with ApplicationReadyEvent or ContextClosedEvent, or call a @Locked method of another bean;"
+                                + " if it is not meant as a destroy method, use @Bean(destroyMethod = \"\")");
             }
         }
         return bean;

@@ -18,6 +18,8 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
 
     /** The starter looks for these by name. */
     private static final List<String> OPTIONAL_CLASSES = List.of(
+            "com.zaxxer.hikari.HikariDataSource",
+            "io.polylock.jdbc.JdbcLockBackend",
             "jakarta.persistence.EntityManager",
             "kotlinx.coroutines.reactor.MonoKt",
             "org.hibernate.Session",

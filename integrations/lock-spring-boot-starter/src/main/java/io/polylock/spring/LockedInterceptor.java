@@ -24,7 +24,8 @@ final class LockedInterceptor implements MethodInterceptor {
 
     LockedInterceptor(LockedMethods methods, BeanFactory beans) {
         this.methods = methods;
-        this.manager = SingletonSupplier.of(() -> manager(beans));
+        this.manager =
+                SingletonSupplier.of(() -> LockManagerOpener.inPreparation().orElseGet(() -> manager(beans)));
         this.transactions = SingletonSupplier.of(
                 () -> beans.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE));
         this.observationRegistry = SingletonSupplier.of(

@@ -70,6 +70,12 @@ final class RedisOfApplication {
     private static final class Lettuce {
 
         static RedisOfApplication read(LettuceConnectionFactory factory) {
+            if (factory.getClientConfiguration()
+                            .getRedisCredentialsProviderFactory()
+                            .isPresent()
+                    && factory.getPassword() == null) {
+                throw RedisUrlOfApplication.unsupported("a credentials provider");
+            }
             try {
                 // The getters report localhost for a fixed list of replicas and for a configuration from a URL.
                 Field field = LettuceConnectionFactory.class.getDeclaredField("configuration");

@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
@@ -239,8 +240,24 @@ class JdbcStoreIT {
         }
     }
 
+    @Import({DatabaseInitializationDependencyConfigurer.class, LockedStartTest.Job.class})
+    static class MigrationWithLockedCall {
+        @Bean
+        String userOfTheManager(LockManager manager) {
+            return "created before the migration";
+        }
+
+        @Bean
+        DataSourceScriptDatabaseInitializer migration(DataSource dataSource, LockedStartTest.Job job) {
+            DataSourceScriptDatabaseInitializer script = script(dataSource);
+            script.initializeDatabase();
+            assertThatCode(job::run).doesNotThrowAnyException();
+            return script;
+        }
+    }
+
     @ParameterizedTest
-    @ValueSource(classes = {LockAtTheStart.class, MigrationWithManager.class})
+    @ValueSource(classes = {LockAtTheStart.class, MigrationWithManager.class, MigrationWithLockedCall.class})
     void opensAfterTheMigrationsUnlessTheyNeedTheManager(Class<?> beans) {
         application(pool).withUserConfiguration(beans).run(context -> assertThat(
                         Application.isFree(context.getBean(LockManager.class), "a"))

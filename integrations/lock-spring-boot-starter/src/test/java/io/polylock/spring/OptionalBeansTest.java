@@ -19,9 +19,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.util.ClassUtils;
 
@@ -71,7 +74,8 @@ class OptionalBeansTest {
     }
 
     @Test
-    void givesShedLockAProviderUnlessItHasOne() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void givesShedLockAProviderUnlessItHasOne(CapturedOutput log) {
         runner.run(context -> {
             LockConfiguration job = new LockConfiguration(Instant.now(), "shed", Duration.ofMinutes(1), Duration.ZERO);
             var lock = context.getBean(PolylockLockProvider.class).lock(job).orElseThrow();
@@ -81,6 +85,7 @@ class OptionalBeansTest {
         });
         runner.withBean(LockProvider.class, () -> job -> Optional.empty())
                 .run(context -> assertThat(context).doesNotHaveBean(PolylockLockProvider.class));
+        assertThat(log).containsOnlyOnce("replace that of Polylock");
     }
 
     @Test

@@ -51,7 +51,6 @@ public final class ActiveLease {
 
     private final long id = LAST_ID.incrementAndGet();
     private final LockRequest request;
-
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
     private final Releaser releaser;
@@ -73,7 +72,6 @@ public final class ActiveLease {
             HandoverSeries handoverSeries,
             Releaser releaser) {
         this.request = grant.request();
-
         this.fencingToken = grant.fencingToken();
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;

@@ -11,6 +11,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import java.time.Duration;
 import java.util.List;
 
 /** Renews a lease on the calling thread and gives it other options. Thread-safe. */
@@ -50,8 +51,7 @@ public record LeaseExtender(
                             + "' was not extended, because its last request has no answer yet");
         }
         try {
-            LockRequest request =
-                    lease.request().withTtl(options.requestTtl()).withAnswerWithin(leaseServices.answerWithin());
+            LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit(lease));
             Validity validity = Validity.startingNow(leaseServices.clock(), request.ttl(), engineSettings);
             lease.extensionSent();
             Ownership found = backend.renew(request);
@@ -63,5 +63,11 @@ public record LeaseExtender(
         } finally {
             lease.requestPermit().giveBack();
         }
+    }
+
+    /** Leaves time for a renewal after a lost answer. */
+    private Duration timeLimit(ActiveLease lease) {
+        return Duration.ofNanos(
+                Math.max(1, Math.min(leaseServices.answerWithin().toNanos(), lease.remainingNanos() / 2)));
     }
 }

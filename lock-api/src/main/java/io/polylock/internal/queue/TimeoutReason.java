@@ -67,8 +67,10 @@ final class TimeoutReason {
     }
 
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
-    RuntimeException exception(LockName name, Duration waited) {
-        if (!seenHeld && failure.isPresent() && failureCutShort) {
+    RuntimeException exception(Waiter waiter, Duration waited) {
+        LockName name = waiter.name();
+        boolean storeAnswered = seenHeld || waiter.startedLate();
+        if (!storeAnswered && failure.isPresent() && failureCutShort) {
             return new LockBackendException(
                     failure.get().outcome(),
                     "lock '" + name + "': the wait ended after " + waited
@@ -77,7 +79,7 @@ final class TimeoutReason {
                             + failure.get().getMessage() + ")",
                     failure.get());
         }
-        if (!seenHeld || (failure.isPresent() && !failureCutShort)) {
+        if (!storeAnswered || (failure.isPresent() && !failureCutShort)) {
             return failure.orElseGet(() -> new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + name + "': the store did not answer the calls before this one in the queue within "

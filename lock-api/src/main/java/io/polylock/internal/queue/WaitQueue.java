@@ -7,7 +7,6 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.queue.Waiter.State;
 import io.polylock.spi.Holder;
-import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -164,7 +163,7 @@ final class WaitQueue {
         timeoutReason.inspected(holder);
     }
 
-    RuntimeException timeoutException(LockName name, Duration waited) {
-        return timeoutReason.exception(name, waited);
+    RuntimeException timeoutException(Waiter waiter, Duration waited) {
+        return timeoutReason.exception(waiter, waited);
     }
 }

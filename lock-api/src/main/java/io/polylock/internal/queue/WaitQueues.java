@@ -264,7 +264,7 @@ public final class WaitQueues {
                     name, waited, ownLease.remaining(), ownLease.request().label());
         }
         return queueOf(waiter)
-                .map(queue -> queue.timeoutException(waiter.name(), waited))
+                .map(queue -> queue.timeoutException(waiter, waited))
                 .orElseGet(() -> new LockTimeoutException(name, waited, Optional.empty(), Optional.empty()));
     }
 

@@ -34,6 +34,7 @@ public final class Waiter {
     boolean hasAsked;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
+    private long earlierNanos;
     private boolean finalCheckPlanned;
     private long finalCheckNanos;
 
@@ -61,6 +62,16 @@ public final class Waiter {
     /** Returns whether the call sends one request only, because its wait is zero. */
     public boolean triesOnce() {
         return waitNanos == 0;
+    }
+
+    /** Records the time that the same call has spent on other locks. Must be called before the waiter joins a queue. */
+    public void continuesAfter(Duration earlier) {
+        earlierNanos = earlier.toNanos();
+    }
+
+    /** Returns whether other locks have used most of the time of the call. */
+    boolean startedLate() {
+        return earlierNanos > waitNanos;
     }
 
     public long waitedNanos(long nowNanos) {
