@@ -36,9 +36,6 @@ final class LockMeters {
         for (AcquireOutcome outcome : AcquireOutcome.values()) {
             acquire(outcome);
         }
-        for (ReleaseOutcome outcome : ReleaseOutcome.values()) {
-            hold(outcome);
-        }
         for (LossCause cause : LossCause.values()) {
             lost(cause);
         }
