@@ -14,7 +14,7 @@
 
   <artifactId>lock-cli</artifactId>
   <name>Polylock command line</name>
-  <description>The command polylock: demo, test kit, and state of a quorum.</description>
+  <description>The command polylock: demo, test kit, and the installed commands.</description>
 
   <properties>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->

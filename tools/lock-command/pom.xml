@@ -55,7 +55,6 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-redlock</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>

@@ -6,6 +6,8 @@ import io.polylock.servers.LockServer;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.RedisServer;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -34,7 +36,7 @@ enum DemoStore {
     private static RedisQuorum startQuorum() {
         RedisQuorum quorum = RedisQuorum.start(NODES);
         boolean ready = false;
-        try (RedlockBackend backend = QuorumCommand.open(quorum.url())) {
+        try (RedlockBackend backend = (RedlockBackend) LockBackend.open(BackendUrl.parse(quorum.url()))) {
             backend.initialise(ANSWER_WITHIN);
             ready = true;
             return quorum;

@@ -23,7 +23,7 @@ import picocli.CommandLine.Help.Ansi;
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class,
-        subcommands = {DemoCommand.class, TckCommand.class, QuorumCommand.class, DemoWorker.class})
+        subcommands = {DemoCommand.class, TckCommand.class, DemoWorker.class})
 public final class Main implements Runnable {
 
     private Main() {}
@@ -36,8 +36,11 @@ public final class Main implements Runnable {
      */
     public static void main(String[] args) {
         // The installed commands have rules of their own for arguments and exit codes.
-        boolean isInstalled = args.length > 0 && LockCommands.NAMES.contains(args[0]);
-        System.exit((isInstalled ? LockCommands.commandLine() : commandLine()).execute(args));
+        if (args.length > 0 && LockCommands.NAMES.contains(args[0])) {
+            io.polylock.command.Main.main(args);
+        } else {
+            System.exit(commandLine().execute(args));
+        }
     }
 
     static CommandLine commandLine() {

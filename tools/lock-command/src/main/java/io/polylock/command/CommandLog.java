@@ -59,7 +59,7 @@ final class CommandLog extends Handler {
             messages.print(line.getLevel() + " " + text);
             printTrace(line);
         } else if (LIBRARY.getName().equals(line.getLoggerName()) && !text.startsWith(LOSS) && isNew(text)) {
-            messages.print(text);
+            messages.print(text.lines().findFirst().orElse(""));
         }
     }
 

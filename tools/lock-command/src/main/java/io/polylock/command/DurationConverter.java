@@ -11,7 +11,7 @@ import picocli.CommandLine.TypeConversionException;
 /** Reads durations such as {@code 500ms}, {@code 10s} or {@code 5m}. A number without a unit is in seconds, as for {@code flock}. */
 final class DurationConverter implements ITypeConverter<Duration> {
 
-    private static final Pattern TEXT = Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,9})?)(ms|s|m|h|d)?");
+    private static final Pattern TEXT = Pattern.compile("([0-9]{1,9}(?:\\.[0-9]{1,9})?|\\.[0-9]{1,9})(ms|s|m|h|d)?");
 
     @Override
     public Duration convert(String text) {

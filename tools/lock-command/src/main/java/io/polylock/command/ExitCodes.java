@@ -30,4 +30,9 @@ final class ExitCodes {
     static int ofSignal(int number) {
         return SIGNAL + number;
     }
+
+    /** Returns whether an exit code is that of one of the 64 signals. */
+    static boolean isOfSignal(int exitCode) {
+        return exitCode > SIGNAL && exitCode <= ofSignal(64);
+    }
 }

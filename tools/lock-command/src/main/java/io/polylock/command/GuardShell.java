@@ -1,91 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.command;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
+import java.math.BigDecimal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
-import java.util.stream.Collectors;
 
 /**
- * A shell that ends the command if this process is killed: the kernel then closes the pipe that the shell reads. It also
- * sends signals, because Java can only send SIGTERM and SIGKILL. Thread-safe.
+ * A shell that ends the command if this process is killed, which closes the pipe that the shell reads, or if it is stopped
+ * and misses a deadline. Used by one thread.
  */
 final class GuardShell implements AutoCloseable {
 
     /** The number of times that the shell looks whether the command has ended. */
-    private static final int STEPS = 20;
+    private static final int STEPS = 10;
 
-    private final Process shell;
-    private final OutputStream input;
+    private static final long SAME_DEADLINE_NANOS = Duration.ofMillis(10).toNanos();
 
-    private GuardShell(Process shell) {
-        this.shell = shell;
-        this.input = shell.getOutputStream();
-    }
+    private Process shell = start();
+    private String order = "";
+    private long deadlineNanos;
 
-    /**
-     * Starts the shell.
-     *
-     * @param grace the time between SIGTERM and SIGKILL if this process is killed
-     * @param variables identify the command if this process is killed before {@link #watch}; see {@link CommandEnvironment#identifying}
-     */
-    static GuardShell start(Duration grace, List<String> variables) throws IOException {
-        String seconds = String.format(Locale.ROOT, "%.3f", grace.toMillis() / 1e3 / STEPS);
-        List<String> command =
-                new ArrayList<>(List.of("sh", "-c", script(), "polylock-guard", Integer.toString(STEPS), seconds));
-        command.addAll(variables);
-        return new GuardShell(new ProcessBuilder(command)
-                .redirectOutput(Redirect.DISCARD)
-                .redirectError(Redirect.DISCARD)
-                .start());
-    }
-
-    private static String script() throws IOException {
+    private static Process start() {
         try (InputStream script = Objects.requireNonNull(GuardShell.class.getResourceAsStream("guard.sh"))) {
-            return new String(script.readAllBytes(), UTF_8);
+            return HelperShell.startDetached(
+                    new String(script.readAllBytes(), UTF_8),
+                    CommandEnvironment.MARK,
+                    ProcFiles.session(ProcessHandle.current()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Sets the process that the shell ends if this process is killed. */
-    void watch(long pid) {
-        write("watch " + pid);
+    /**
+     * Makes the shell end processes unless the next call comes in time. Replaces a shell that was killed.
+     *
+     * @param grace the time between SIGTERM and SIGKILL
+     */
+    void endAfter(Duration delay, Duration grace, List<ProcessHandle> processes) {
+        if (isOverdue()) {
+            return;
+        }
+        long nextNanos = System.nanoTime() + delay.toNanos();
+        String next = seconds(grace.dividedBy(STEPS)) + HelperShell.ids(processes);
+        if (!shell.isAlive()) {
+            shell = start();
+            order = "";
+        }
+        if (!next.equals(order) || Math.abs(nextNanos - deadlineNanos) > SAME_DEADLINE_NANOS) {
+            HelperShell.write(shell, seconds(delay) + " " + next);
+            order = next;
+            deadlineNanos = nextNanos;
+        }
     }
 
-    /** Sends a signal to processes. */
-    void send(String signal, List<Long> pids) {
-        write(signal + " " + pids.stream().map(String::valueOf).collect(Collectors.joining(" ")));
-    }
-
-    /** Makes the shell end the command without a grace period, because the lease ends soon. */
-    void leaseEnds() {
-        write("hurry");
+    /** Returns whether a deadline was missed, so that the shell ends the command. */
+    boolean isOverdue() {
+        return !order.isEmpty() && System.nanoTime() - deadlineNanos >= 0;
     }
 
     /** Ends the shell, and leaves the processes alone. */
     @Override
     public void close() {
-        write("end");
+        HelperShell.write(shell, "end");
     }
 
-    private synchronized void write(String line) {
-        try {
-            input.write((line + "\n").getBytes(US_ASCII));
-            input.flush();
-        } catch (IOException e) {
-            if (shell.isAlive()) {
-                throw new UncheckedIOException(e);
-            }
-            // An operator killed the shell. The command runs on without it.
-        }
+    private static String seconds(Duration duration) {
+        return BigDecimal.valueOf(Math.max(0, duration.toMillis()), 3).toPlainString();
     }
 }

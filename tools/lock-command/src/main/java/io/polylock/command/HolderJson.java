@@ -4,15 +4,20 @@ package io.polylock.command;
 import io.polylock.spi.Holder;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Shows locks as a JSON array for scripts. A value that the store does not have is null. */
 final class HolderJson {
 
     private HolderJson() {}
 
-    static String of(List<Holder> holders) {
-        return holders.stream().map(HolderJson::object).collect(Collectors.joining(",\n ", "[", "]"));
+    static Stream<String> lines(List<Holder> holders) {
+        int last = holders.size() - 1;
+        return holders.isEmpty()
+                ? Stream.of("[]")
+                : IntStream.rangeClosed(0, last)
+                        .mapToObj(i -> (i == 0 ? "[" : " ") + object(holders.get(i)) + (i == last ? "]" : ","));
     }
 
     private static String object(Holder holder) {

@@ -16,9 +16,9 @@ final class HolderTable {
     private HolderTable() {}
 
     /** Returns the header and one line for each lock; nothing if there is none. */
-    static List<String> lines(List<Holder> holders, Ansi ansi) {
+    static Stream<String> lines(List<Holder> holders, Ansi ansi) {
         if (holders.isEmpty()) {
-            return List.of();
+            return Stream.empty();
         }
         List<List<String>> rows = Stream.concat(
                         Stream.of(HEADER), holders.stream().map(HolderText::cells))
@@ -29,9 +29,9 @@ final class HolderTable {
                         .max()
                         .orElse(0))
                 .toArray();
-        List<String> lines = rows.stream().map(row -> line(row, widths)).toList();
-        String header = ansi.new Text("@|bold " + lines.get(0) + "|@").toString();
-        return Stream.concat(Stream.of(header), lines.stream().skip(1)).toList();
+
+        String header = ansi.new Text("@|bold " + line(HEADER, widths) + "|@").toString();
+        return Stream.concat(Stream.of(header), rows.stream().skip(1).map(row -> line(row, widths)));
     }
 
     private static String line(List<String> row, int[] widths) {

@@ -11,36 +11,18 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Tells when a command must end so that it does not run longer than its lease. Used by one thread. */
+/** Tells how long a lease lasts. Used by one thread. */
 final class LeaseWatch {
 
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
-
-    /** The part of the TTL that is left for the end of the command. */
-    private static final int RESERVE = 3;
-
     private final Lease lease;
-    private final Duration reserve;
+
     private final CompletableFuture<LossCause> lost = new CompletableFuture<>();
     private long endNanos = System.nanoTime();
 
-    LeaseWatch(Lease lease, Duration ttl) {
+    LeaseWatch(Lease lease) {
         this.lease = lease;
-        this.reserve = ttl.dividedBy(RESERVE);
-        lease.onLost(lost::complete);
-    }
 
-    /** Waits until a command has ended, and returns true, or until it must end, and returns false. */
-    boolean awaitEnd(CompletableFuture<?> commandEnd) throws InterruptedException {
-        CompletableFuture<Object> either = CompletableFuture.anyOf(commandEnd, lost);
-        while (!commandEnd.isDone()) {
-            Duration left = remaining().minus(reserve);
-            if (left.isNegative() || left.isZero()) {
-                return false;
-            }
-            await(either, left.compareTo(LONGEST_PAUSE) < 0 ? left : LONGEST_PAUSE);
-        }
-        return true;
+        lease.onLost(lost::complete);
     }
 
     /**
@@ -65,11 +47,14 @@ final class LeaseWatch {
         return Optional.ofNullable(lost.getNow(null)).map(cause -> cause.name().toLowerCase(Locale.ROOT));
     }
 
-    private static void await(CompletableFuture<?> event, Duration longest) throws InterruptedException {
+    /** Waits for the end of a command, but not longer than the lease is held. Returns whether it has ended. */
+    boolean endsWithin(CompletableFuture<?> commandEnd, Duration longest) throws InterruptedException {
+        CompletableFuture<Object> either = CompletableFuture.anyOf(commandEnd, lost);
         try {
-            event.get(longest.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException | ExecutionException checkAgain) {
-            // The caller looks at the state.
+            either.get(longest.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException | ExecutionException stillRuns) {
+            either.cancel(false);
         }
+        return commandEnd.isDone();
     }
 }

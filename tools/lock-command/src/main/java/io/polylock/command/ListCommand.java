@@ -41,7 +41,11 @@ final class ListCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print a JSON array, for scripts.")
     private boolean json;
 
-    @Parameters(paramLabel = "NAME", arity = "0..1", description = "Show only this lock.")
+    @Parameters(
+            paramLabel = "NAME",
+            converter = ArgumentText.class,
+            arity = "0..1",
+            description = "Show only this lock.")
     private Optional<String> name = Optional.empty();
 
     @Override
@@ -63,7 +67,7 @@ final class ListCommand implements Callable<Integer> {
     private void print(List<Holder> holders) {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         if (json) {
-            out.println(HolderJson.of(holders));
+            HolderJson.lines(holders).forEach(out::println);
         } else {
             HolderTable.lines(holders, LockCommands.ansi()).forEach(out::println);
         }

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 public final class LockCommands implements Runnable {
 
     /** The names of the commands. */
-    public static final Set<String> NAMES = Set.of("run", "ls", "release");
+    public static final Set<String> NAMES = Set.of("run", "ls", "release", "quorum");
 
     /** A URL with a part that may be a password. */
     private static final Pattern SECRET_URL = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*:)[^\\s']*[@?][^\\s']*");
@@ -42,12 +42,20 @@ public final class LockCommands implements Runnable {
 
     /** Returns the command, ready to be executed. */
     public static CommandLine commandLine() {
-        return new CommandLine(new LockCommands())
+        return commandLine("");
+    }
+
+    /** Leaves out the other commands if the first argument is run, because reading their annotations delays the start. */
+    static CommandLine commandLine(String firstArgument) {
+        CommandLine line = new CommandLine(new LockCommands())
                 // Options after the first parameter belong to the program that runs.
-                .addSubcommand(new CommandLine(new RunCommand()).setStopAtPositional(true))
-                .addSubcommand(new ListCommand())
-                .addSubcommand(new ReleaseCommand())
-                .setColorScheme(Help.defaultColorScheme(ansi()))
+                .addSubcommand(new CommandLine(new RunCommand()).setStopAtPositional(true));
+        if (!firstArgument.equals("run")) {
+            line.addSubcommand(new ListCommand())
+                    .addSubcommand(new ReleaseCommand())
+                    .addSubcommand(new QuorumCommand());
+        }
+        return line.setColorScheme(Help.defaultColorScheme(ansi()))
                 .setParameterExceptionHandler(LockCommands::wrongArguments)
                 .setExecutionExceptionHandler(LockCommands::failed)
                 // "@file" is an argument of that program too, not a file with arguments for this command.
@@ -71,7 +79,9 @@ public final class LockCommands implements Runnable {
 
     private static int wrongArguments(ParameterException e, String[] args) {
         CommandSpec command = e.getCommandLine().getCommandSpec();
-        String reason = SECRET_URL.matcher(String.valueOf(e.getMessage())).replaceAll("$1…");
+        String reason = FlockOptions.reason(args)
+                .orElseGet(
+                        () -> SECRET_URL.matcher(String.valueOf(e.getMessage())).replaceAll("$1…"));
         new Messages(e.getCommandLine().getErr()).print(reason + "; see '" + command.qualifiedName() + " --help'");
         return command.exitCodeOnInvalidInput();
     }

@@ -4,6 +4,7 @@ package io.polylock.command;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 
 /** Prints lines to standard error. The lines start with the name of the command, because the program that runs prints there too. */
 final class Messages {
@@ -16,15 +17,23 @@ final class Messages {
     static final Messages NONE = new Messages(new PrintWriter(Writer.nullWriter()));
 
     private final PrintWriter err;
+    private final Executor output;
 
     Messages(PrintWriter err) {
-        this.err = err;
+        this(err, Runnable::run);
     }
 
-    /** Prints the first line of a text. */
+    Messages(PrintWriter err, Executor output) {
+        this.err = err;
+        this.output = output;
+    }
+
+    /** Prints a text. Its further lines, such as the SQL that creates a table, have no prefix. */
     void print(String text) {
-        err.println("polylock: " + text.lines().findFirst().orElse(""));
-        err.flush();
+        output.execute(() -> {
+            err.println("polylock: " + text);
+            err.flush();
+        });
     }
 
     /** Returns a duration as a person writes it, such as {@code 28 s}. */

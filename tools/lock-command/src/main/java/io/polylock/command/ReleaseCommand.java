@@ -35,7 +35,8 @@ import picocli.CommandLine.Spec;
         },
         footerHeading = "%nExit code:%n",
         footer =
-                "  0 if the lock is free now, or 1 if the question was not answered with yes, or 2 if the command failed.",
+                "  0 if the lock is free now, or 1 if the question was not answered with yes or the holder has changed,"
+                        + " or 2 if the command failed.",
         exitCodeOnExecutionException = ExitCodes.FAILED,
         mixinStandardHelpOptions = true,
         versionProvider = LockCommands.Version.class)
@@ -52,7 +53,7 @@ final class ReleaseCommand implements Callable<Integer> {
     @Option(names = "--force", description = "Do not ask.")
     private boolean force;
 
-    @Parameters(paramLabel = "NAME", description = "The name of the lock.")
+    @Parameters(paramLabel = "NAME", converter = ArgumentText.class, description = "The name of the lock.")
     private String name = "";
 
     @Override
@@ -62,25 +63,51 @@ final class ReleaseCommand implements Callable<Integer> {
             Inspection inspection = StoreOptions.inspection(locks);
             LockName lock = new LockName(name);
             String shown = "lock '" + HolderText.printable(name) + "' ";
-            if (!force) {
-                Optional<Holder> holder = inspection.inspect(lock, StoreOptions.ANSWER_WITHIN);
-                if (holder.isPresent() && !confirms(shown + "is " + HolderText.sentence(holder.get()))) {
-                    messages.print(shown + "stays as it is; --force does not ask");
-                    return ExitCodes.NO;
-                }
+            if (force) {
+                return report(shown, inspection.revoke(lock, StoreOptions.ANSWER_WITHIN));
             }
-            Optional<Holder> previous = inspection.revoke(lock, StoreOptions.ANSWER_WITHIN);
-            out().println(previous.map(holder -> shown + "is free now; it was " + HolderText.sentence(holder))
-                    .orElse(shown + "was free already"));
-            out().flush();
-            return 0;
+            Optional<Holder> asked = inspection.inspect(lock, StoreOptions.ANSWER_WITHIN);
+            if (asked.isEmpty()) {
+                return report(shown, asked);
+            }
+            if (!confirms(shown + "is " + HolderText.sentence(asked.get()))) {
+                messages.print(shown + "stays as it is; --force does not ask");
+                return ExitCodes.NO;
+            }
+            Optional<Holder> current = inspection.inspect(lock, StoreOptions.ANSWER_WITHIN);
+            if (isAnother(current, asked.get())) {
+                messages.print(
+                        shown + "stays as it is, because it is now " + HolderText.sentence(current.orElseThrow()));
+                return ExitCodes.NO;
+            }
+            // No store compares the holder and revokes in one step.
+            Optional<Holder> revoked = current.flatMap(same -> inspection.revoke(lock, StoreOptions.ANSWER_WITHIN));
+            if (isAnother(revoked, asked.get())) {
+                messages.print(shown + "got another holder in the last moment, which has lost it");
+            }
+            return report(shown, revoked);
         }
+    }
+
+    private static boolean isAnother(Optional<Holder> holder, Holder asked) {
+        return holder.filter(found -> !found.ownerHint().equals(asked.ownerHint())
+                        || !found.fencingToken().equals(asked.fencingToken()))
+                .isPresent();
+    }
+
+    private int report(String shown, Optional<Holder> previous) {
+        out().println(previous.map(holder -> shown + "is free now; it was " + HolderText.sentence(holder))
+                .orElse(shown + "was free already"));
+        out().flush();
+        return 0;
     }
 
     /** Asks the question. The end of the input means no, so that a script without input does not wait. */
     private boolean confirms(String state) throws IOException {
         out().print(state + ". Take it away? [y/N] ");
-        out().flush();
+        if (out().checkError()) {
+            throw new CommandFailure(ExitCodes.FAILED, "cannot show the holder; --force does not ask");
+        }
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
         String answer = input.readLine();
         return answer != null && YES.contains(answer.strip().toLowerCase(Locale.ROOT));

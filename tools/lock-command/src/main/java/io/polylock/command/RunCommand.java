@@ -21,7 +21,10 @@ import picocli.CommandLine.Spec;
 /** The command {@code polylock run}: checks the options, waits for the lock, and runs a program while it is held. */
 @Command(
         name = "run",
-        customSynopsis = "polylock run [OPTIONS] NAME COMMAND [ARG...]",
+        customSynopsis = {
+            "polylock run [OPTIONS] NAME COMMAND [ARG...]",
+            "       polylock run [OPTIONS] NAME -c SHELL_CODE"
+        },
         description = {
             "Waits for the lock NAME, runs COMMAND while it is held, and releases it.",
             "",
@@ -64,12 +67,12 @@ final class RunCommand implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Option(
-            names = {"-n", "--no-wait"},
+            names = {"-n", "--no-wait", "--nonblock", "--nb"},
             description = "Do not wait if another process holds the lock.")
     private boolean noWait;
 
     @Option(
-            names = {"-w", "--wait"},
+            names = {"-w", "--wait", "--timeout"},
             paramLabel = "DURATION",
             converter = DurationConverter.class,
             description = "Wait at most this long. The default is to wait for ever; 0 is the same as -n.")
@@ -100,34 +103,46 @@ final class RunCommand implements Callable<Integer> {
                     + " then.")
     private int conflictExitCode;
 
+    @Option(
+            names = {"-x", "-e", "--exclusive"},
+            description = "Has no effect, because all locks are exclusive.")
+    boolean exclusive;
+
     @Mixin
     private final StoreOptions store = new StoreOptions();
 
-    @Parameters(index = "0", paramLabel = "NAME", description = "The name of the lock.")
+    @Parameters(index = "0", paramLabel = "NAME", converter = ArgumentText.class, description = "The name of the lock.")
     private String name = "";
 
     @Parameters(
             index = "1..*",
             arity = "1..*",
             paramLabel = "COMMAND",
-            description = "The program and its arguments. Use sh -c '...' for a line of shell code.")
+            description = "The program and its arguments. -c '...' runs a line of code in $SHELL.")
     private List<String> command = List.of();
 
     @Override
     public Integer call() throws InterruptedException {
         checkOptions();
-        List<String> program = withoutSeparator();
-        Messages messages = store.openMessages();
+        Program program = program();
+        try (BackgroundOutput output = new BackgroundOutput()) {
+            return run(program, store.openMessages(output));
+        }
+    }
+
+    private int run(Program program, Messages messages) throws InterruptedException {
         SignalRelay signals = SignalRelay.install(Thread.currentThread());
         try (LockManager locks = store.open()) {
-            DistributedLock lock = locks.lock(name).withTtl(ttl).withMinHold(holdAtLeast);
+            DistributedLock lock = locks.lock(name)
+                    .withTtl(HeldLock.firstTtl(ttl, holdAtLeast))
+                    .withMinHold(holdAtLeast);
             LockWait lockWait = new LockWait(locks, lock, conflictExitCode == 0 ? Messages.NONE : messages);
             Optional<Lease> lease = lockWait.acquire(noWait ? Duration.ZERO : wait.orElse(FOR_EVER));
             if (lease.isEmpty()) {
                 lockWait.reportHolder();
                 return conflictExitCode;
             }
-            return new LockedCommand(program, ttl, signals, messages).run(lease.get());
+            return new LockedCommand(new HeldLock(lock, lease.get(), ttl, holdAtLeast), signals, messages).run(program);
         } catch (InterruptedException e) {
             return signals.exitCode().orElseThrow(() -> e);
         }
@@ -143,6 +158,17 @@ final class RunCommand implements Callable<Integer> {
         if (conflictExitCode < 0 || conflictExitCode > LARGEST_EXIT_CODE) {
             throw usageError("an exit code must be 0 to " + LARGEST_EXIT_CODE + " but was " + conflictExitCode);
         }
+    }
+
+    private Program program() {
+        if (!List.of("-c", "--command").contains(command.get(0))) {
+            return new Program(List.of(), withoutSeparator());
+        }
+        if (command.size() != 2) {
+            throw usageError("-c needs exactly one argument");
+        }
+        String shell = System.getenv().getOrDefault("SHELL", "");
+        return new Program(List.of(shell.isEmpty() ? "/bin/sh" : shell, "-c"), command.subList(1, 2));
     }
 
     /** The command without the "--" that other programs need before a command with options. */

@@ -1,74 +1,93 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.command;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 
 /**
  * A command that runs, with the processes that it has started. Signals reach all of them, because a shell that gets a
  * signal ends, and would leave its current program running without a lock. Thread-safe.
  */
-final class RunningCommand implements AutoCloseable {
+final class RunningCommand {
 
     private static final long POLL_NANOS = Duration.ofMillis(10).toNanos();
+    private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
-    private final Process process;
-    private final GuardShell guard;
+    private final ProcessHandle process;
+    private final CompletableFuture<Integer> end;
+    private final String session = ProcFiles.session(ProcessHandle.current());
 
-    /** The processes that got a signal. A process whose parent has ended is not found again. */
-    private final Set<ProcessHandle> signalled = new LinkedHashSet<>();
+    /** Parents come first, so that a shell does not start its next program between two signals. */
+    private final Set<ProcessHandle> known = new LinkedHashSet<>();
 
-    private RunningCommand(Process process, GuardShell guard) {
+    private boolean isSignalled;
+
+    RunningCommand(ProcessHandle process, CompletableFuture<Integer> end) {
         this.process = process;
-        this.guard = guard;
+        this.end = end;
+        known.add(process);
     }
 
-    /** Starts a command that uses the standard streams of this process. */
-    static RunningCommand start(ProcessBuilder builder, GuardShell guard) throws IOException {
-        Process process = builder.inheritIO().start();
-        guard.watch(process.pid());
-        return new RunningCommand(process, guard);
+    /** Completes with the exit code, which is 128 + N after signal N. The processes that the command has started may still run. */
+    CompletableFuture<Integer> end() {
+        return end;
     }
 
-    /** Completes when the command has ended. The processes that it has started may still run. */
-    CompletableFuture<Process> end() {
-        return process.onExit();
+    synchronized List<ProcessHandle> known() {
+        return List.copyOf(known);
     }
 
-    /** Returns the exit code, which is 128 + N after signal N. */
-    int exitCode() {
-        return process.exitValue();
-    }
-
-    /** Passes a signal on, unless the terminal has sent it to the command too. */
-    void relay(OsSignal signal) {
-        boolean fromTerminal = signal.name().equals("INT") && TerminalGroup.isInForeground();
-        List<ProcessHandle> receivers = running();
-        if (!fromTerminal) {
-            guard.send(signal.name(), receivers.stream().map(ProcessHandle::pid).toList());
+    /** Records the descendants, so that they are known after the end of their parents. Forgets daemons, which have their own session. */
+    synchronized void refresh() {
+        known.removeIf(each -> !isRunning(each) || !(isSignalled || each.equals(process) || isInSession(each)));
+        Set<ProcessHandle> descendants = new LinkedHashSet<>();
+        for (ProcessHandle each : known) {
+            if (!descendants.contains(each)) {
+                each.descendants().filter(RunningCommand::isRunning).forEach(descendants::add);
+            }
         }
+        known.addAll(descendants);
+    }
+
+    /** Returns the processes that still run, also those that lost their parent before they were recorded. */
+    synchronized List<ProcessHandle> findAll() {
+        refresh();
+        isSignalled = true;
+        ProcessHandle.allProcesses()
+                .filter(each -> isInSession(each)
+                        && ProcFiles.environment(each).orElse(List.of()).contains(CommandEnvironment.MARK))
+                .forEach(known::add);
+        return known();
+    }
+
+    private boolean isInSession(ProcessHandle other) {
+        return ProcFiles.session(other).equals(session);
     }
 
     void terminate() {
-        running().forEach(ProcessHandle::destroy);
+        findAll().forEach(ProcessHandle::destroy);
     }
 
+    /** Kills all processes, and those that they start in the meantime. */
     void kill() {
-        running().forEach(ProcessHandle::destroyForcibly);
+        long startNanos = System.nanoTime();
+        do {
+            refresh();
+            known().forEach(ProcessHandle::destroyForcibly);
+        } while (!endsWithin(Duration.ofNanos(POLL_NANOS))
+                && !findAll().isEmpty()
+                && System.nanoTime() - startNanos < KILL_LIMIT.toNanos());
     }
 
-    /** Waits until the command and all processes that got a signal have ended. Returns false if some still run then. */
+    /** Waits until all processes have ended. Returns false if some still run then. */
     boolean endsWithin(Duration limit) {
         long startNanos = System.nanoTime();
-        while (process.isAlive() || isSignalledLeft()) {
+        while (known().stream().anyMatch(RunningCommand::isRunning)
+                || !findAll().isEmpty()) {
             if (System.nanoTime() - startNanos >= limit.toNanos()) {
                 return false;
             }
@@ -77,41 +96,8 @@ final class RunningCommand implements AutoCloseable {
         return true;
     }
 
-    /** Kills the command if it still runs, so that a failure of this process does not leave it without a lock. */
-    @Override
-    public void close() {
-        if (process.isAlive()) {
-            kill();
-        }
-    }
-
-    private synchronized boolean isSignalledLeft() {
-        signalled.removeIf(each -> !isRunning(each));
-        return !signalled.isEmpty();
-    }
-
-    /** The processes that still run. Parents come first, so that a shell does not start its next program in between. */
-    private synchronized List<ProcessHandle> running() {
-        List<ProcessHandle> found = Stream.concat(Stream.of(process.toHandle()), List.copyOf(signalled).stream())
-                .flatMap(each -> Stream.concat(Stream.of(each), each.descendants()))
-                .toList();
-        signalled.addAll(found);
-        signalled.removeIf(each -> !isRunning(each));
-        return List.copyOf(signalled);
-    }
-
     /** Returns whether a process runs. One that has ended can stay alive for Java until its parent reads its exit code. */
     static boolean isRunning(ProcessHandle handle) {
-        return handle.isAlive() && !isZombie(handle.pid());
-    }
-
-    /** Returns whether a process has ended but still has an entry, which can last if this is the first process of a container. */
-    private static boolean isZombie(long pid) {
-        try {
-            String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
-            return stat.startsWith(") Z", stat.lastIndexOf(')'));
-        } catch (IOException noSuchFile) {
-            return false;
-        }
+        return handle.isAlive() && !ProcFiles.isZombie(handle);
     }
 }

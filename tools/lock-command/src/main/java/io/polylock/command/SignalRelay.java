@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.command;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Receives the signals to this process. Until the command starts, a signal ends the wait for the lock. While the command
@@ -14,17 +14,13 @@ import java.util.function.Consumer;
  */
 final class SignalRelay {
 
-    private static final List<String> NAMES = List.of("HUP", "INT", "TERM", "USR1");
+    private static final List<String> NAMES = List.of("HUP", "INT", "TERM", "USR1", "USR2");
 
     /** The time in which the wait for the lock or its release can end in an orderly way. */
     private static final long ORDERLY_SECONDS = 1;
 
-    /** Starts the command. */
-    interface Launcher {
-        RunningCommand launch() throws IOException;
-    }
-
     private Consumer<OsSignal> reaction;
+    private boolean hasRelayed;
     private Optional<OsSignal> endedWait = Optional.empty();
 
     private SignalRelay(Thread waiting) {
@@ -59,13 +55,45 @@ final class SignalRelay {
      *
      * @throws InterruptedException if a signal has arrived before
      */
-    synchronized RunningCommand start(Launcher launcher) throws IOException, InterruptedException {
+    synchronized RunningCommand start(Supplier<RunningCommand> launcher, GroupProbe group) throws InterruptedException {
         if (endedWait.isPresent()) {
+            Thread.interrupted(); // the release needs a thread that is not interrupted
             throw new InterruptedException();
         }
-        RunningCommand command = launcher.launch();
-        reaction = command::relay;
+        RunningCommand command = launcher.get();
+        reaction = signal -> relay(signal, command, group);
         return command;
+    }
+
+    /** Passes a signal on to the processes that have not got it from its sender. */
+    private void relay(OsSignal signal, RunningCommand command, GroupProbe group) {
+        hasRelayed = true;
+        boolean groupGotIt = group.alsoGot(signal);
+        String ownGroup = ProcFiles.group(ProcessHandle.current());
+        List<ProcessHandle> receivers = command.findAll().stream()
+                .filter(each -> !groupGotIt || !ProcFiles.group(each).equals(ownGroup))
+                .toList();
+        if (!receivers.isEmpty()) {
+            // Java can only send SIGTERM and SIGKILL.
+            HelperShell.start("kill -s " + signal.name() + HelperShell.ids(receivers));
+        }
+    }
+
+    /** Returns whether the command has got a signal, even if this JVM has not handled it yet. */
+    synchronized boolean wasSignalled(GroupProbe group) {
+        return hasRelayed || group.wasSignalled();
+    }
+
+    /** Makes SIGINT terminate the processes that a command has left, because the background jobs of a shell ignore it. */
+    synchronized void terminateOnInterrupt(RunningCommand command) {
+        Consumer<OsSignal> others = reaction;
+        reaction = signal -> {
+            if (signal.name().equals("INT")) {
+                command.terminate();
+            } else {
+                others.accept(signal);
+            }
+        };
     }
 
     /** Ends this process soon after the next signal, because only the release of the lock is left to do. */

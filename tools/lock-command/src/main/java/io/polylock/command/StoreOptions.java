@@ -8,6 +8,7 @@ import io.polylock.spi.Inspection;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,7 +41,11 @@ final class StoreOptions {
 
     /** Returns the messages of the command, and sends the log of the library there too. */
     Messages openMessages() {
-        Messages messages = new Messages(line().getErr());
+        return openMessages(Runnable::run);
+    }
+
+    Messages openMessages(Executor output) {
+        Messages messages = new Messages(line().getErr(), output);
         CommandLog.start(messages, verbose ? CommandLog.Detail.ALL : CommandLog.Detail.WARNINGS);
         return messages;
     }

@@ -1,21 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
-# Ends a command if the polylock process that runs it is killed. Reads lines from that process:
-#   watch PID        the process of the command
-#   SIGNAL PID...    sends a signal
-#   hurry            the lease ends soon: no time is left between SIGTERM and SIGKILL
-#   end              the command has ended
-# $1 and $2: the number and the length of the pauses between SIGTERM and SIGKILL, in seconds
-# $3 and $4, if the lease has a fencing token: the two variables that identify it in the environment of the command
+# Ends a command if the process that holds its lock is killed or stopped. Reads lines from that process:
+#   SECONDS PAUSE PID...   ends these processes unless the next line arrives in time; SIGKILL follows SIGTERM after ten pauses
+#   end                    the command has ended
+# $1 and $2: the variable and the session of the processes of the command
 
-# Ctrl-C reaches the whole process group.
-trap '' HUP INT QUIT TERM USR1
+# These signals may reach all processes of a group or of a service.
+trap '' HUP INT QUIT TERM USR1 USR2 ALRM TSTP TTIN TTOU
 
-steps=$1
-pause=$2
-command=
+variable=$1
+session=$2
 
 children() {
-    if [ -e "/proc/$1/task/$1/children" ]; then
+    if [ -e "/proc/$$/task/$$/children" ]; then
         cat "/proc/$1/task/"*/children
     else
         ps -A -o ppid= -o pid= | while read -r parent child; do
@@ -27,6 +23,8 @@ children() {
 # Prints processes and all that they have started, parents first.
 tree() {
     for process in "$@"; do
+        case " $seen " in *" $process "*) continue ;; esac
+        seen="$seen $process"
         echo "$process"
         tree $(children "$process")
     done
@@ -38,36 +36,44 @@ running() {
     done
 }
 
-# Prints the processes whose environment has both variables. Needs /proc.
-with_variables() {
-    for file in $(grep -lzxF -e "$1" /proc/[0-9]*/environ); do
-        ! grep -qzxF -e "$2" "$file" || basename "${file%/environ}"
+# Prints the processes of the command, also those whose parent has ended. Needs /proc.
+marked() {
+    for file in $(grep -lF -e "$variable" /proc/[0-9]*/environ); do
+        read -r stat <"${file%environ}stat" || continue
+        set -- ${stat##*) }
+        [ "$4" != "$session" ] || echo "${stat%% *}"
     done
 }
 
-while read -r word pids; do
-    case $word in
-        watch) command=$pids ;;
-        hurry) steps=0 ;;
-        end) exit 0 ;;
-        *) kill -s "$word" $pids ;;
-    esac
+# Prints the next line; nothing if the input ends, or after $1 seconds.
+read_within() {
+    sleep "$1" &
+    timer=$!
+    {
+        read -r line <&3 && echo "$line"
+        kill -s KILL "$timer"
+    } &
+    ! wait "$timer" || kill -s KILL $!
+    wait
+}
+
+exec 3<&0
+read -r line || exit 0
+while [ -n "$line" ]; do
+    [ "$line" != end ] || exit 0
+    set -- $line
+    line=$(read_within "$1")
 done
 
-# The input has ended without "end": polylock was killed.
-# It may have started the command without sending its process id. The command gets its environment a moment after its start.
-while [ -z "$command" ] && [ $# = 4 ] && [ "$steps" -gt 0 ]; do
-    sleep "$pause" || break
-    steps=$((steps - 1))
-    command=$(with_variables "$3" "$4")
-done
-[ -n "$command" ] || exit 0
-left=$(tree $command)
+pause=$2
+shift 2
+# A command whose process id is not known yet gets its environment a moment after its start.
+[ $# -gt 0 ] || sleep "$pause"
+left=$(tree "$@" $(marked))
 kill -s TERM $left
-while [ "$steps" -gt 0 ]; do
+for step in 1 2 3 4 5 6 7 8 9 10; do
     left=$(running $left)
-    [ -n "$left" ] || exit 0
-    sleep "$pause" || break
-    steps=$((steps - 1))
+    [ -n "$left" ] && [ "$pause" != 0.000 ] && sleep "$pause" || break
 done
 kill -s KILL $(tree $left)
+kill -s KILL $(tree $(marked))

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Help.Ansi;
 
@@ -37,16 +38,16 @@ class HolderOutputTest {
 
     @Test
     void theHeaderIsBoldOnATerminal() {
-        assertThat(HolderTable.lines(List.of(OURS), Ansi.ON).get(0)).startsWith("\033[1mLOCK");
+        assertThat(HolderTable.lines(List.of(OURS), Ansi.ON).toList().get(0)).startsWith("\033[1mLOCK");
     }
 
     @Test
     void jsonHasNullForWhatIsUnknown() {
-        assertThat(HolderJson.of(List.of(OURS, FOREIGN)))
+        assertThat(HolderJson.lines(List.of(OURS, FOREIGN)).collect(Collectors.joining("\n")))
                 .isEqualTo(
                         """
                         [{"lock": "backup", "holder": "web-1:4711", "token": 1796082336604407, "millisLeft": 28700},
                          {"lock": "a\\"\\\\\\u001b[2Jb", "holder": null, "token": null, "millisLeft": null}]""");
-        assertThat(HolderJson.of(List.of())).isEqualTo("[]");
+        assertThat(HolderJson.lines(List.of())).containsExactly("[]");
     }
 }

@@ -36,7 +36,7 @@ class InstallationIT {
 
         assertThat(printed("bin/polylock", "--version")).matches("polylock [0-9]+\\.[0-9]+.*\n");
         assertThat(printed("bin/polylock"))
-                .contains("Usage: polylock", "run", "ls", "release", "Examples:")
+                .contains("Usage: polylock", "run", "ls", "release", "quorum", "Examples:")
                 .doesNotContain("\033");
         assertThat(printed("bin/polylock", "run", "--help")).contains("cron", "systemd", "Kubernetes", "124");
         assertThat(printed(java(), "-jar", "lib/polylock/polylock.jar", "--version"))

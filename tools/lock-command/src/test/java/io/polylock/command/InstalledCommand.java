@@ -70,6 +70,14 @@ final class InstalledCommand implements AutoCloseable {
         }
     }
 
+    /** Starts a script of bash in the directory of the outputs, with the command in $polylock. */
+    Running script(String code) {
+        return start(builder -> {
+            builder.command("bash", "-c", code).directory(outputs.toFile());
+            builder.environment().put("polylock", DIRECTORY.resolve("polylock").toString());
+        });
+    }
+
     @Override
     public void close() {
         started.forEach(Running::kill);
@@ -125,8 +133,17 @@ final class InstalledCommand implements AutoCloseable {
 
         /** Sends a signal to this process alone. */
         void signal(String name) {
+            signal(name, pid());
+        }
+
+        /** Sends a signal to the process group, which this process must lead. */
+        void signalGroup(String name) {
+            signal(name, -pid());
+        }
+
+        private void signal(String name, long receiver) {
             try {
-                Process kill = new ProcessBuilder("sh", "-c", "kill -s " + name + " " + pid()).start();
+                Process kill = new ProcessBuilder("sh", "-c", "kill -s " + name + " -- " + receiver).start();
                 if (!kill.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                     throw new AssertionError("cannot send " + name + " to process " + pid());
                 }

@@ -9,9 +9,11 @@ import io.polylock.LockManager;
 import io.polylock.command.InstalledCommand.Result;
 import io.polylock.command.InstalledCommand.Running;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -58,15 +60,15 @@ class RunIT {
         "kill -TERM $$, 143, ''"
     })
     void theExitCodeOfTheCommandIsPassedOn(String script, int code) {
-        assertThat(polylock.run("run", "codes/" + code, "sh", "-c", script)).isEqualTo(new Result(code, "", ""));
+        assertThat(polylock.run("run", "codes/" + code, "-c", script)).isEqualTo(new Result(code, "", ""));
     }
 
     @ParameterizedTest
     @CsvSource({
         "-n, 75, taken", //
         "-w 0, 75, taken",
-        "-w 0.5, 75, taken",
-        "-n -E 3, 3, taken",
+        "-e --timeout .5, 75, taken",
+        "-x --nonblock --conflict-exit-code 3, 3, taken",
         "-n -E 0, 0, ''"
     })
     void aLockThatAnotherProcessHoldsHasAnExitCodeOfItsOwn(String options, int code, String message)
@@ -169,7 +171,7 @@ class RunIT {
                 "environment",
                 "sh",
                 "-c",
-                "cat; echo \"$POLYLOCK_NAME $POLYLOCK_TOKEN $LC_ALL ${POLYLOCK_LC_ALL-unset}\"");
+                "cat; echo \"$POLYLOCK_NAME $POLYLOCK_TOKEN $LC_ALL ${POLYLOCK_HIDDEN_LC_ALL-unset}\"");
         running.write("input\n");
 
         assertThat(running.result().out()).matches("input\nenvironment [0-9]{10,} C unset\n");
@@ -193,5 +195,80 @@ class RunIT {
         assertThat(polylock.run("run", "--hold-at-least", "1h", "once", "true").code())
                 .isZero();
         assertThat(polylock.run("run", "-n", "once", "true").code()).isEqualTo(75);
+    }
+
+    @Test
+    void aShortMinimumHoldDoesNotLastForTheTtl() {
+        assertThat(polylock.run("run", "-t", "1h", "--hold-at-least", "20s", "short", "true")
+                        .code())
+                .isZero();
+
+        assertThat(OTHER_HOST.holder("short").orElseThrow().remaining().orElseThrow())
+                .isLessThanOrEqualTo(Duration.ofSeconds(20));
+    }
+
+    @Test
+    void aCommandThatRunsLongerGetsTheFullTtlButDoesNotLeaveIt() {
+        Running running = polylock.start(builder -> {}, "run", "-t", "1h", "--hold-at-least", "5s", "longer", "cat");
+        Eventually.until(InstalledCommand.LIMIT, () -> OTHER_HOST
+                .holder("longer")
+                .filter(holder -> holder.remaining().orElseThrow().toMinutes() > 0)
+                .isPresent());
+        running.closeInput();
+
+        assertThat(running.result()).isEqualTo(new Result(0, "", ""));
+        assertThat(OTHER_HOST.holder("longer")).isEmpty();
+    }
+
+    @Test
+    void aProgramThatCannotStartDoesNotKeepTheLock() {
+        Result result = polylock.script(
+                        "echo '#!/missing' >job; chmod +x job; \"$polylock\" run --hold-at-least 1h unused ./job")
+                .result();
+
+        assertThat(result).isEqualTo(new Result(127, "", "polylock: './job' needs '/missing', which was not found\n"));
+        assertThat(OTHER_HOST.holder("unused")).isEmpty();
+    }
+
+    @Test
+    void aLocaleThatIsNotInstalledDoesNotChangeTheName() throws InterruptedException {
+        assertThat(OTHER_HOST.lock("März").tryAcquire()).isPresent();
+
+        assertThat(polylock.script("env LC_ALL=xx_XX.UTF-8 \"$polylock\" run -n $'M\\xc3\\xa4rz' true")
+                        .result()
+                        .code())
+                .isEqualTo(75);
+    }
+
+    @Test
+    void withoutTheForkedShellTheJvmStartsTheProgram() {
+        Result result = polylock.script(
+                        """
+        POLYLOCK_JAVA_OPTIONS=-Dpolylock.fork= JAVA_TOOL_OPTIONS=-XX:+UseG1GC directory=mine \\
+          "$polylock" run jvm sh -c 'echo $POLYLOCK_NAME $JAVA_TOOL_OPTIONS $directory ${_JAVA_OPTIONS-unset}; exit 7'
+        """)
+                .result();
+
+        assertThat(result).isEqualTo(new Result(7, "jvm -XX:+UseG1GC mine unset\n", ""));
+    }
+
+    @Test
+    void aListThatCannotBeWrittenIsAFailure() {
+        Result result = polylock.script("\"$polylock\" ls --json >&-").result();
+
+        assertThat(result.code()).isEqualTo(2);
+        assertThat(result.err()).endsWith("polylock: cannot write to the standard output\n");
+    }
+
+    @Test
+    void releaseLeavesAHolderThatItHasNotShown() throws InterruptedException {
+        Lease shown = OTHER_HOST.lock("asked").tryAcquire().orElseThrow();
+        Running release = polylock.start(builder -> {}, "release", "asked").awaitOut("Take it away?");
+        shown.close();
+        assertThat(OTHER_HOST.lock("asked").tryAcquire()).isPresent();
+        release.write("y\n");
+
+        assertThat(release.result().code()).isEqualTo(1);
+        assertThat(OTHER_HOST.holder("asked")).isPresent();
     }
 }

@@ -37,7 +37,7 @@ class RunSignalsIT {
     private static final LockManager OTHER_HOST = LockManager.open(SERVER.url());
 
     /** The numbers of the signals on Linux. */
-    private static final Map<String, Integer> NUMBERS = Map.of("HUP", 1, "INT", 2, "USR1", 10, "TERM", 15);
+    private static final Map<String, Integer> NUMBERS = Map.of("HUP", 1, "INT", 2, "USR1", 10, "USR2", 12, "TERM", 15);
 
     @TempDir
     private Path directory;
@@ -98,7 +98,7 @@ class RunSignalsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"HUP", "INT", "TERM", "USR1"})
+    @CsvSource({"HUP", "INT", "TERM", "USR1", "USR2"})
     void theCommandGetsTheSignalAndItsExitCodeComesBack(String signal) throws InterruptedException {
         assumeThat(isIgnoredHere(signal)).isFalse();
         String name = "runs/" + signal;
@@ -140,6 +140,49 @@ class RunSignalsIT {
                 .awaitOut("\n");
 
         assertEndsBeforeItsLock(running, "starting");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aSignalToTheGroupArrivesOnceAndTheLockCoversTheCleanup() throws IOException {
+        Files.writeString(
+                directory.resolve("worker"),
+                "trap 'echo cleans; head -n 1; exit' TERM; echo started; for i in $(seq 300); do sleep 0.1; done");
+        Running running = polylock.script("exec setsid \"$polylock\" run group sh -c 'sh worker; true'")
+                .awaitOut("started");
+        running.signalGroup("TERM");
+
+        running.awaitErr("keeps the lock until");
+        assertThat(OTHER_HOST.holder("group")).isPresent();
+        running.write("finished\n");
+        assertThat(running.result().code()).isEqualTo(143);
+        assertThat(running.out()).isEqualTo("started\ncleans\nfinished\n");
+        assertThat(OTHER_HOST.holder("group")).isEmpty();
+    }
+
+    @Test
+    void theCommandEndsBeforeTheNextHolderIfPolylockIsStopped() throws InterruptedException {
+        Running running = polylock.start("run", "-t", "6s", "stopped", "sh", "-c", "echo $$; exec sleep 60")
+                .awaitOut("\n");
+        running.signal("STOP");
+
+        OTHER_HOST.lock("stopped").acquire(InstalledCommand.LIMIT).close();
+        assertThat(ProcessHandle.of(Long.parseLong(running.out().strip())).filter(RunningCommand::isRunning))
+                .isEmpty();
+        running.signal("CONT");
+        assertThat(running.result().code()).isEqualTo(124);
+    }
+
+    @Test
+    void aReaderThatHasStalledDoesNotKeepTheCommandRunning() {
+        Running running = polylock.script(
+                        "mkfifo log; exec \"$polylock\" run -t 6 stalled sh -c 'echo $$; exec yes >&2' 2<>log")
+                .awaitOut("\n");
+        OTHER_HOST.revoke("stalled");
+
+        assertThat(running.result().code()).isEqualTo(124);
+        assertThat(ProcessHandle.of(Long.parseLong(running.out().strip())).filter(RunningCommand::isRunning))
+                .isEmpty();
     }
 
     private static void assertEndsBeforeItsLock(Running running, String lock) throws InterruptedException {

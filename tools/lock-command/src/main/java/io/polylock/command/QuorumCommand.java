@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.cli;
+package io.polylock.command;
 
 import io.polylock.LockBackendException;
 import io.polylock.redlock.NodeStatus;
@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
         name = "quorum",
         description = "Shows the nodes of a quorum, or initialises a new quorum.",
         synopsisSubcommandLabel = "COMMAND",
-        mixinStandardHelpOptions = true)
+        mixinStandardHelpOptions = true,
+        versionProvider = LockCommands.Version.class)
 final class QuorumCommand implements Runnable {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
@@ -45,7 +46,8 @@ final class QuorumCommand implements Runnable {
             description = "Shows the state of every node.",
             footerHeading = "%n",
             footer = "Exit code: 0 if there is a quorum; 1 if there is not; 2 if an option or a parameter is wrong.",
-            mixinStandardHelpOptions = true)
+            mixinStandardHelpOptions = true,
+            versionProvider = LockCommands.Version.class)
     int status(
             @Parameters(
                             paramLabel = "URL",
@@ -66,13 +68,17 @@ final class QuorumCommand implements Runnable {
             },
             footerHeading = "%n",
             footer = "Exit code: 0 if all nodes count; 1 if not; 2 if an option or a parameter is wrong.",
-            mixinStandardHelpOptions = true)
+            mixinStandardHelpOptions = true,
+            versionProvider = LockCommands.Version.class)
     int init(@Parameters(paramLabel = "URL", description = "The URL that the clients use.") String url) {
         return withQuorum(url, backend -> {
             try {
                 backend.initialise(ANSWER_WITHIN);
             } catch (LockBackendException | IllegalStateException refused) {
-                throw new CommandFailure("not initialised: " + refused.getMessage(), refused);
+                PrintWriter err = Objects.requireNonNull(spec).commandLine().getErr();
+                err.println("not initialised: " + refused.getMessage());
+                err.flush();
+                return CommandLine.ExitCode.SOFTWARE;
             }
             return show(backend);
         });
@@ -95,7 +101,7 @@ final class QuorumCommand implements Runnable {
      *
      * @throws IllegalArgumentException if the URL is wrong, or not that of a quorum
      */
-    static RedlockBackend open(String url) {
+    private static RedlockBackend open(String url) {
         BackendUrl parsed = BackendUrl.parse(url);
         LockBackend backend = LockBackend.open(parsed);
         if (backend instanceof RedlockBackend quorum) {
