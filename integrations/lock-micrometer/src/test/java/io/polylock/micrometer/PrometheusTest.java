@@ -56,7 +56,9 @@ class PrometheusTest {
 
     @Test
     void tenThousandLocksNeedFewerThanFiftyLines() {
-        assertThat(registry.scrape().lines()).hasSizeLessThan(50);
+        assertThat(registry.scrape().lines().filter(line -> !line.contains("polylock_errors")))
+                .as("lines besides the counters that have no lock")
+                .hasSizeLessThan(50);
     }
 
     @Test

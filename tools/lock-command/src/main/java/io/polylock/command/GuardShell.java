@@ -10,6 +10,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /**
  * A shell that ends the command if this process is killed, which closes the pipe that the shell reads, or if it is stopped
@@ -47,7 +48,8 @@ final class GuardShell implements AutoCloseable {
             return;
         }
         long nextNanos = System.nanoTime() + delay.toNanos();
-        String next = seconds(grace.dividedBy(STEPS)) + HelperShell.ids(processes);
+        String next = seconds(grace.dividedBy(STEPS))
+                + processes.stream().map(each -> " " + ProcFiles.identity(each)).collect(Collectors.joining());
         if (!shell.isAlive()) {
             shell = start();
             order = "";

@@ -30,11 +30,11 @@ final class HeldLock {
     private volatile Duration ttl;
     private Optional<CompletableFuture<Void>> extension = Optional.empty();
 
-    HeldLock(DistributedLock lock, Lease lease, Duration fullTtl, Duration minHold) {
+    HeldLock(DistributedLock lock, Lease lease, Duration firstTtl, Duration fullTtl, Duration minHold) {
         this.lock = lock;
         this.lease = lease;
         this.fullTtl = fullTtl;
-        this.ttl = firstTtl(fullTtl, minHold);
+        this.ttl = firstTtl;
         this.holdEndNanos = startNanos + minHold.toNanos();
     }
 

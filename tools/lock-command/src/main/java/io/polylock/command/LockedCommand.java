@@ -71,13 +71,18 @@ final class LockedCommand {
     private RunningCommand start(Program program, GuardShell guard, GroupProbe group) throws InterruptedException {
         program.check();
         Optional<ForkedShell> shell = ForkedShell.find();
-        if (renewGuard(guard, shell.isPresent() ? List.of(shell.get().process()) : List.of())
-                .isZero()) {
-            throw new CommandFailure(
-                    ExitCodes.LOCK_LOST, "the lock was not renewed in time, so the command was not started");
-        }
+        List<ProcessHandle> waiting = shell.isPresent() ? List.of(shell.get().process()) : List.of();
+        Duration unused = renewGuard(guard, waiting);
         RunningCommand running = signals.start(
-                () -> shell.isPresent() ? shell.get().start(program, held.lease()) : program.start(held.lease()),
+                () -> {
+                    // Once more, because this process may have been stopped before the guard had its first deadline.
+                    if (renewGuard(guard, waiting).isZero()) {
+                        throw new CommandFailure(
+                                ExitCodes.LOCK_LOST,
+                                "the lock was not renewed in time, so the command was not started");
+                    }
+                    return shell.isPresent() ? shell.get().start(program, held.lease()) : program.start(held.lease());
+                },
                 group);
         started = Optional.of(running);
         // After SIGQUIT, the JVM would print its threads into the output of the command.

@@ -16,6 +16,7 @@ final class ProcFiles {
     private static final int GROUP = 2;
     private static final int SESSION = 3;
     private static final int THREADS = 17;
+    private static final int START_TIME = 19;
 
     private ProcFiles() {}
 
@@ -32,6 +33,11 @@ final class ProcFiles {
     /** Returns the session; an empty text if it is unknown. */
     static String session(ProcessHandle process) {
         return field(process, SESSION);
+    }
+
+    /** Returns the id and, if it is known, the start time, which tells the process from a later one with its id. */
+    static String identity(ProcessHandle process) {
+        return process.pid() + ":" + field(process, START_TIME);
     }
 
     /** Returns the variables with which a process was started, as NAME=VALUE; empty if they are unknown. */

@@ -67,7 +67,7 @@ final class RunCommand implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     @Option(
-            names = {"-n", "--no-wait", "--nonblock", "--nb"},
+            names = {"-n", "--no-wait", "--nonblock", "--nonblocking", "--nb"},
             description = "Do not wait if another process holds the lock.")
     private boolean noWait;
 
@@ -133,16 +133,19 @@ final class RunCommand implements Callable<Integer> {
     private int run(Program program, Messages messages) throws InterruptedException {
         SignalRelay signals = SignalRelay.install(Thread.currentThread());
         try (LockManager locks = store.open()) {
-            DistributedLock lock = locks.lock(name)
-                    .withTtl(HeldLock.firstTtl(ttl, holdAtLeast))
-                    .withMinHold(holdAtLeast);
+            // A TTL that the user has chosen also says how long an outage the command must survive.
+            boolean hasOwnTtl =
+                    Objects.requireNonNull(spec).commandLine().getParseResult().hasMatchedOption("--ttl");
+            Duration firstTtl = hasOwnTtl ? ttl : HeldLock.firstTtl(ttl, holdAtLeast);
+            DistributedLock lock = locks.lock(name).withTtl(firstTtl).withMinHold(holdAtLeast);
             LockWait lockWait = new LockWait(locks, lock, conflictExitCode == 0 ? Messages.NONE : messages);
             Optional<Lease> lease = lockWait.acquire(noWait ? Duration.ZERO : wait.orElse(FOR_EVER));
             if (lease.isEmpty()) {
                 lockWait.reportHolder();
                 return conflictExitCode;
             }
-            return new LockedCommand(new HeldLock(lock, lease.get(), ttl, holdAtLeast), signals, messages).run(program);
+            return new LockedCommand(new HeldLock(lock, lease.get(), firstTtl, ttl, holdAtLeast), signals, messages)
+                    .run(program);
         } catch (InterruptedException e) {
             return signals.exitCode().orElseThrow(() -> e);
         }

@@ -24,7 +24,8 @@ final class RunningCommand {
     /** Parents come first, so that a shell does not start its next program between two signals. */
     private final Set<ProcessHandle> known = new LinkedHashSet<>();
 
-    private boolean isSignalled;
+    /** The processes at the time of the last signal. They count even if they have their own session. */
+    private List<ProcessHandle> signalled = List.of();
 
     RunningCommand(ProcessHandle process, CompletableFuture<Integer> end) {
         this.process = process;
@@ -43,7 +44,8 @@ final class RunningCommand {
 
     /** Records the descendants, so that they are known after the end of their parents. Forgets daemons, which have their own session. */
     synchronized void refresh() {
-        known.removeIf(each -> !isRunning(each) || !(isSignalled || each.equals(process) || isInSession(each)));
+        known.removeIf(
+                each -> !isRunning(each) || !(signalled.contains(each) || each.equals(process) || isInSession(each)));
         Set<ProcessHandle> descendants = new LinkedHashSet<>();
         for (ProcessHandle each : known) {
             if (!descendants.contains(each)) {
@@ -56,7 +58,7 @@ final class RunningCommand {
     /** Returns the processes that still run, also those that lost their parent before they were recorded. */
     synchronized List<ProcessHandle> findAll() {
         refresh();
-        isSignalled = true;
+        signalled = known();
         ProcessHandle.allProcesses()
                 .filter(each -> isInSession(each)
                         && ProcFiles.environment(each).orElse(List.of()).contains(CommandEnvironment.MARK))

@@ -68,10 +68,13 @@ final class SignalRelay {
     /** Passes a signal on to the processes that have not got it from its sender. */
     private void relay(OsSignal signal, RunningCommand command, GroupProbe group) {
         hasRelayed = true;
+        // A process that is newer than a signal to the group may be the cleanup after it.
+        List<ProcessHandle> earlier = command.known();
         boolean groupGotIt = group.alsoGot(signal);
         String ownGroup = ProcFiles.group(ProcessHandle.current());
         List<ProcessHandle> receivers = command.findAll().stream()
-                .filter(each -> !groupGotIt || !ProcFiles.group(each).equals(ownGroup))
+                .filter(each -> !groupGotIt
+                        || (earlier.contains(each) && !ProcFiles.group(each).equals(ownGroup)))
                 .toList();
         if (!receivers.isEmpty()) {
             // Java can only send SIGTERM and SIGKILL.

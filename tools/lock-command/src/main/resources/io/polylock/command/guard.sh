@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Ends a command if the process that holds its lock is killed or stopped. Reads lines from that process:
-#   SECONDS PAUSE PID...   ends these processes unless the next line arrives in time; SIGKILL follows SIGTERM after ten pauses
-#   end                    the command has ended
+#   SECONDS PAUSE PID:START...   ends these processes unless the next line arrives in time; SIGKILL follows SIGTERM after ten pauses
+#   end                          the command has ended
 # $1 and $2: the variable and the session of the processes of the command
 
 # These signals may reach all processes of a group or of a service.
@@ -33,6 +33,15 @@ tree() {
 running() {
     for process in "$@"; do
         ! kill -0 "$process" || echo "$process"
+    done
+}
+
+# Prints the ids that no other process has got in the meantime. Without /proc, all start times are empty.
+unchanged() {
+    for process in "$@"; do
+        read -r stat <"/proc/${process%:*}/stat" || stat=
+        set -- ${stat##*) }
+        [ "${20:-}" != "${process#*:}" ] || echo "${process%:*}"
     done
 }
 
@@ -69,7 +78,7 @@ pause=$2
 shift 2
 # A command whose process id is not known yet gets its environment a moment after its start.
 [ $# -gt 0 ] || sleep "$pause"
-left=$(tree "$@" $(marked))
+left=$(tree $(unchanged "$@") $(marked))
 kill -s TERM $left
 for step in 1 2 3 4 5 6 7 8 9 10; do
     left=$(running $left)

@@ -199,7 +199,7 @@ class RunIT {
 
     @Test
     void aShortMinimumHoldDoesNotLastForTheTtl() {
-        assertThat(polylock.run("run", "-t", "1h", "--hold-at-least", "20s", "short", "true")
+        assertThat(polylock.run("run", "--hold-at-least", "20s", "short", "true")
                         .code())
                 .isZero();
 
@@ -209,10 +209,10 @@ class RunIT {
 
     @Test
     void aCommandThatRunsLongerGetsTheFullTtlButDoesNotLeaveIt() {
-        Running running = polylock.start(builder -> {}, "run", "-t", "1h", "--hold-at-least", "5s", "longer", "cat");
+        Running running = polylock.start(builder -> {}, "run", "--hold-at-least", "5s", "longer", "cat");
         Eventually.until(InstalledCommand.LIMIT, () -> OTHER_HOST
                 .holder("longer")
-                .filter(holder -> holder.remaining().orElseThrow().toMinutes() > 0)
+                .filter(holder -> holder.remaining().orElseThrow().toSeconds() > 5)
                 .isPresent());
         running.closeInput();
 
