@@ -314,7 +314,9 @@ class JdbcWaitingIT {
             List<String> statements =
                     proxy.requests().stream().filter(LOCK_STATEMENTS::contains).toList();
             System.out.println("statements of 100 threads that waited " + wait + ": " + proxy.requests());
-            return statements;
+            // The manager polls until the INSERT has registered its subscription, however long that takes.
+            assertThat(statements).contains("INSERT");
+            return statements.subList(statements.indexOf("INSERT") + 1, statements.size());
         }
     }
 
