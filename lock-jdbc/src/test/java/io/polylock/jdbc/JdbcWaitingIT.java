@@ -314,9 +314,9 @@ class JdbcWaitingIT {
             List<String> statements =
                     proxy.requests().stream().filter(LOCK_STATEMENTS::contains).toList();
             System.out.println("statements of 100 threads that waited " + wait + ": " + proxy.requests());
-            // The manager polls until the INSERT has registered its subscription, however long that takes.
+            // Counts only one of the polls before the INSERT of the subscription, which may take long.
             assertThat(statements).contains("INSERT");
-            return statements.subList(statements.indexOf("INSERT") + 1, statements.size());
+            return statements.subList(statements.indexOf("INSERT") - 1, statements.size());
         }
     }
 
