@@ -166,7 +166,7 @@ public final class Engine {
         try {
             for (Map.Entry<String, LockOptions> lock : locks.entrySet()) {
                 LockName name = new LockName(lock.getKey());
-                Duration remaining = remainingWait(name, wait, startNanos);
+                Duration remaining = leases.isEmpty() ? wait : remainingWait(name, wait, startNanos);
                 leases.addFirst(acquire(name, lock.getValue(), remaining, Duration.ZERO, wait.minus(remaining)));
             }
             leases.forEach(LeaseHandle::requireHeld);

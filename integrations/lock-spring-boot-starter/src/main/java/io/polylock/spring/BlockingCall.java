@@ -4,6 +4,7 @@ package io.polylock.spring;
 import io.polylock.LeaseLostException;
 import io.polylock.Leases;
 import io.polylock.LockTimeoutException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -43,7 +44,8 @@ record BlockingCall(LockedCall call, Transactions transactions) {
             if (missing.isEmpty()) {
                 return Optional.empty();
             }
-            Leases leases = call.manager().acquireAll(missing, wait.remaining(), call.method()::configure);
+            Duration longest = joined.isEmpty() ? call.method().waitFor() : wait.remaining();
+            Leases leases = call.manager().acquireAll(missing, longest, call.method()::configure);
             return Optional.of(new HeldLocks(call.manager(), leases.all(), leases::close));
         } catch (ExecutionException e) {
             throw (LockTimeoutException) Objects.requireNonNull(e.getCause());
