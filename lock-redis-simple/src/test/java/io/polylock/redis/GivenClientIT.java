@@ -7,9 +7,11 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Deadline;
 import io.polylock.redis.ClientKind.Opened;
 import io.polylock.servers.RedisServer;
 import io.polylock.spi.LockBackend;
@@ -18,8 +20,10 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import java.io.IOException;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,6 +47,7 @@ class GivenClientIT {
     private static final String NAME = "orders/42";
 
     private final Set<Thread> connecting = ConcurrentHashMap.newKeySet();
+    private volatile Duration connectTime = Duration.ZERO;
     private RedisServer server;
 
     @BeforeEach
@@ -88,6 +93,19 @@ class GivenClientIT {
             token(backend.tryAcquire(fresh(NAME)));
 
             assertThat(connecting).isNotEmpty().doesNotContain(Thread.currentThread());
+        }
+    }
+
+    /** A TLS handshake on a busy machine takes that long. */
+    @Test
+    void recoversIfEveryNewConnectionTakesLongerThanARequestMay() {
+        try (RedisClient client = client(config -> config);
+                LockBackend backend = RedisLockBackend.of(client)) {
+            client.ping();
+            connectTime = Duration.ofMillis(400);
+
+            LockRequest request = fresh(NAME).withAnswerWithin(Duration.ofMillis(200));
+            until(Duration.ofSeconds(10), () -> catchThrowable(() -> backend.release(request)) == null);
         }
     }
 
@@ -142,6 +160,9 @@ class GivenClientIT {
     private RedisClient client(UnaryOperator<DefaultJedisClientConfig.Builder> settings) {
         JedisSocketFactory sockets = () -> {
             connecting.add(Thread.currentThread());
+            for (Deadline connected = Deadline.in(connectTime); !connected.hasPassed(); ) {
+                LockSupport.parkNanos(connected.remainingNanos());
+            }
             try {
                 return new Socket(server.host(), server.port());
             } catch (IOException e) {

@@ -151,12 +151,16 @@ public final class JedisConnectionPool implements ConnectionPool {
         return !pool.getTestOnBorrow() && !pool.getTestOnReturn() && (exhausted || pool.getNumIdle() > others);
     }
 
-    /** Read once, on a new connection, because the application may have changed the database of a pooled one. */
+    /**
+     * Read once, on a new connection, because the application may have changed the database of a pooled one. A result after the
+     * deadline serves the next request, because connecting may always take longer than a request may.
+     */
     private ServerIdentity identity(Deadline deadline) {
         if (identity.isEmpty()) {
-            identity = Optional.of(mapErrors(deadline, () -> awaitWorker(deadline, this::readIdentity, late -> {})));
+            Consumer<ServerIdentity> keep = read -> identity = Optional.of(read);
+            keep.accept(mapErrors(deadline, () -> awaitWorker(deadline, this::readIdentity, keep)));
         }
-        return identity.get();
+        return identity.orElseThrow();
     }
 
     private ServerIdentity readIdentity() throws Exception {
