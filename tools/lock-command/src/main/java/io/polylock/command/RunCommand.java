@@ -152,9 +152,6 @@ final class RunCommand implements Callable<Integer> {
     }
 
     private void checkOptions() {
-        if (noWait && wait.isPresent()) {
-            throw usageError("-n does not wait and -w does: use one of them");
-        }
         if (ttl.compareTo(SHORTEST_TTL) < 0) {
             throw usageError("the TTL must be at least 1s, because COMMAND needs time to end before the lock does");
         }

@@ -67,6 +67,7 @@ class RunIT {
     @CsvSource({
         "-n, 75, taken", //
         "-w 0, 75, taken",
+        "-n -w 1h, 75, taken",
         "-e --timeout .5, 75, taken",
         "-x --nonblock --conflict-exit-code 3, 3, taken",
         "-n -E 0, 0, ''"

@@ -22,7 +22,6 @@ class WrongArgumentsTest {
             run                                        | 125 | Missing required parameters: 'NAME', 'COMMAND'; see 'polylock run --help'
             run name                                   | 125 | Missing required parameter: 'COMMAND'; see 'polylock run --help'
             run name --                                | 125 | Missing required parameter: 'COMMAND'; see 'polylock run --help'
-            run -n -w 5 name true                      | 125 | -n does not wait and -w does: use one of them; see 'polylock run --help'
             run -w soon name true                      | 125 | Invalid value for option '--timeout': 'soon' is not a duration such as 10s, 5m or 1h; see 'polylock run --help'
             run -t 500ms name true                     | 125 | the TTL must be at least 1s, because COMMAND needs time to end before the lock does; see 'polylock run --help'
             run -E 256 name true                       | 125 | an exit code must be 0 to 255 but was 256; see 'polylock run --help'
