@@ -110,6 +110,14 @@ final class CheckedFeatures {
         public Optional<Holder> revoke(LockName name, Duration answerWithin) {
             return backend.revoke(Objects.requireNonNull(name, "name"), limited(answerWithin));
         }
+
+        @Override
+        public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+            return backend.revokeIfHeldBy(
+                    Objects.requireNonNull(name, "name"),
+                    Objects.requireNonNull(ownerHint, "ownerHint"),
+                    limited(answerWithin));
+        }
     }
 
     private record CheckedQuorumMember(QuorumMember backend) implements QuorumMember {

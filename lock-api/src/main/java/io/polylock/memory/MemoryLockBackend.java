@@ -173,8 +173,13 @@ public final class MemoryLockBackend implements LockBackend {
 
         @Override
         public Optional<Holder> revoke(LockName name, Duration answerWithin) {
+            return revokeIfHeldBy(name, "", answerWithin);
+        }
+
+        @Override
+        public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
             return send(() -> {
-                Optional<Holder> holder = store.records().revoke(name.value());
+                Optional<Holder> holder = store.records().revoke(name.value(), ownerHint);
                 holder.ifPresent(revoked -> store.signals().released(name.value(), MemoryLockBackend.this));
                 return holder;
             });

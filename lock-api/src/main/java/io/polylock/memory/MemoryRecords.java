@@ -162,9 +162,10 @@ final class MemoryRecords {
         return new Page(holders, Optional.empty());
     }
 
-    synchronized Optional<Holder> revoke(String name) {
-        Optional<Holder> holder = inspect(name);
-        locks.remove(name);
+    synchronized Optional<Holder> revoke(String name, String ownerHint) {
+        Optional<Holder> holder =
+                inspect(name).filter(found -> found.ownerHint().startsWith(ownerHint));
+        holder.ifPresent(found -> locks.remove(name));
         return holder;
     }
 

@@ -47,6 +47,23 @@ public non-sealed interface Inspection extends BackendFeature {
     Optional<Holder> revoke(LockName name, Duration answerWithin);
 
     /**
+     * Revokes a lock only from a holder that was shown before. A backend should compare and revoke in one atomic step. The default
+     * sends two requests, so it revokes, and returns, another holder that acquires the lock between them.
+     *
+     * @param name the name of the lock
+     * @param ownerHint the {@link Holder#ownerHint()} of the holder, or its beginning
+     * @param answerWithin the time limit: positive
+     * @return the previous holder; empty if the lock was free or stays with another holder
+     * @throws LockBackendException if there is no answer; if the outcome is UNKNOWN, the lock may have been revoked
+     */
+    default Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+        Duration half = answerWithin.plusNanos(1).dividedBy(2);
+        return inspect(name, half)
+                .filter(holder -> holder.ownerHint().startsWith(ownerHint))
+                .flatMap(holder -> revoke(name, half));
+    }
+
+    /**
      * Some of the locks that are held.
      *
      * @param holders their holders

@@ -59,10 +59,22 @@ final class JdbcInspection implements Inspection {
 
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
+        return revokeIfHeldBy(name, "", answerWithin);
+    }
+
+    @Override
+    public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
         return executor.run(Deadline.in(answerWithin), (connection, deadline) -> {
             capabilities.check(connection);
             Map<String, Object> parameters = Map.of(
-                    "name", name.value(), "releaser", ownWaiterId.get(), "lockTimeout", LockSql.lockTimeout(deadline));
+                    "name",
+                    name.value(),
+                    "ownerHint",
+                    ownerHint,
+                    "releaser",
+                    ownWaiterId.get(),
+                    "lockTimeout",
+                    LockSql.lockTimeout(deadline));
             return NamedStatement.of(capabilities.canNotify() ? sql.revokeAndNotify() : sql.revoke())
                     .execute(connection, parameters, RowReader::holder);
         });

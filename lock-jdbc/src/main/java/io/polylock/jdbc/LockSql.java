@@ -214,8 +214,8 @@ final class LockSql {
     }
 
     /**
-     * Releases a lock of any owner, and notifies the next waiting client. Parameters: name, releaser, lockTimeout. Returns the columns
-     * of {@link #inspect} as they were before.
+     * Releases a lock whose owner begins with a text, and notifies the next waiting client. Parameters: name, ownerHint, releaser,
+     * lockTimeout. Returns the columns of {@link #inspect} as they were before.
      */
     String revokeAndNotify() {
         return revoke(SqlFragments.ROTATED_WAITERS, SqlFragments.NOTIFY);
@@ -229,7 +229,8 @@ final class LockSql {
     private String revoke(String waiters, String notification) {
         return """
                 WITH held AS MATERIALIZED (
-                  SELECT lock.* FROM %1$s AS lock WHERE name = :name AND %2$s AND %3$s FOR UPDATE OF lock),
+                  SELECT lock.* FROM %1$s AS lock WHERE name = :name AND %2$s AND %3$s
+                    AND pg_catalog.starts_with(lock.owner, :ownerHint) FOR UPDATE OF lock),
                 done AS (
                   UPDATE %1$s AS lock
                   SET owner = NULL, expires_at = pg_catalog.clock_timestamp(), waiters = %4$s

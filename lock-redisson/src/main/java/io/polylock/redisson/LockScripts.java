@@ -285,8 +285,8 @@ final class LockScripts {
     static final Script INSPECT = Script.of(LOCK, COMPANION, FIND_HOLDER, "return found");
 
     /**
-     * ARGV: 1 the command that publishes (empty for none), 2 the lock's channel, 3 retention in ms.
-     * Returns the same as INSPECT. Deletes only a record that has the form of an {@code RLock}.
+     * ARGV: 1 the command that publishes (empty for none), 2 the lock's channel, 3 retention in ms, 4 the beginning of the owner.
+     * Returns the same as INSPECT, and nothing also for another owner. Deletes only a record that has the form of an {@code RLock}.
      */
     static final Script REVOKE = Script.of(
             LOCK,
@@ -295,6 +295,9 @@ final class LockScripts {
             SHORTEN_COMPANION,
             FIND_HOLDER,
             """
+            if string.sub(found[2], 1, #ARGV[4]) ~= ARGV[4] then
+              return false
+            end
             if string.find(found[2], '^%x+%-%x+%-%x+%-%x+%-%x+:%d+$') then
               redis.call('del', KEYS[1])
               pcall(shorten_companion, ARGV[3])

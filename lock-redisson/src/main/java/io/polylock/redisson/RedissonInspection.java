@@ -77,9 +77,14 @@ final class RedissonInspection implements Inspection {
 
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
+        return revokeIfHeldBy(name, "", answerWithin);
+    }
+
+    @Override
+    public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
         Deadline deadline = Deadline.in(answerWithin);
         executor.connect(deadline);
-        Object reply = executor.run(calls.revoke(name), deadline);
+        Object reply = executor.run(calls.revoke(name, ownerHint), deadline);
         Optional<Holder> holder = parser.holder(reply, name.value());
         if (reply instanceof List<?> found && holder.isPresent() && !isLock(found)) {
             throw new LockBackendException(

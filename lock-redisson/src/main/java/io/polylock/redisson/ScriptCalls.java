@@ -55,9 +55,12 @@ final class ScriptCalls {
         return call(LockScripts.INSPECT, lockKey, List.of());
     }
 
-    ScriptCall revoke(LockName name) {
+    ScriptCall revoke(LockName name, String ownerHint) {
         String key = internals.key(name);
-        return call(LockScripts.REVOKE, key, List.of(publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS));
+        return call(
+                LockScripts.REVOKE,
+                key,
+                List.of(publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS, ownerHint));
     }
 
     ScriptCall checkChannel(LockName name) {

@@ -68,9 +68,19 @@ final class QuorumInspection implements Inspection {
 
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
+        return revokeOnAllNodes(name, answerWithin, (node, left) -> node.revoke(name, left));
+    }
+
+    @Override
+    public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+        return revokeOnAllNodes(name, answerWithin, (node, left) -> node.revokeIfHeldBy(name, ownerHint, left));
+    }
+
+    private Optional<Holder> revokeOnAllNodes(
+            LockName name, Duration answerWithin, BiFunction<Inspection, Duration, Optional<Holder>> revocation) {
         Deadline deadline = Deadline.in(answerWithin);
         NodeFailures failures = new NodeFailures();
-        HolderCount count = query(deadline, failures, (node, left) -> node.revoke(name, left));
+        HolderCount count = query(deadline, failures, revocation);
         // the outcome is unknown after a revocation on one node, because that may end a lease
         int applied = count.isHeldOnAnyNode() ? quorum.majority() : 0;
         if (!count.hasMajorityOfReports()) {
@@ -80,7 +90,7 @@ final class QuorumInspection implements Inspection {
         if (count.isUnknown()) {
             throw quorum.unavailable(
                     "lock '" + name
-                            + "' is free now, but whether it was held is unknown: some nodes had it, and a holder",
+                            + "' was revoked, but whether it was held is unknown: some nodes had it, and a holder",
                     applied,
                     failures);
         }

@@ -233,6 +233,11 @@ final class FaultyBackend implements LockBackend {
             public Optional<Holder> revoke(LockName name, Duration answerWithin) {
                 return feature.revoke(name, answerWithin);
             }
+
+            @Override
+            public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+                return feature.revokeIfHeldBy(name, ownerHint, answerWithin);
+            }
         };
     }
 

@@ -277,4 +277,27 @@ abstract class FeatureRules extends RuleGroup {
                     "lock '" + neighbour.name() + "' after lock '" + prefix + suffix + "' was revoked");
         }
     }
+
+    @Test
+    @DisplayName("INS-4 MUST NOT take a lock away from another holder than the one that an operator names")
+    void ins4_revokesOnlyTheNamedHolder() {
+        LockBackend backend = environment().backend();
+        Inspection inspection = environment().feature(backend, Inspection.class);
+        LockRequest shown = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
+        assertEquals(Ownership.HELD, backend.release(shown));
+        LockRequest next = acquire(backend, shown.name().value(), TestTime.LONG_TTL);
+        String nextHint = next.owner().toString();
+
+        assertEquals(
+                Optional.empty(),
+                inspection.revokeIfHeldBy(shown.name(), shown.owner().toString(), TestTime.TIMEOUT));
+        assertEquals(Ownership.HELD, backend.renew(next), "the lock of the next holder");
+
+        assertEquals(
+                Optional.of(nextHint),
+                inspection
+                        .revokeIfHeldBy(next.name(), nextHint, TestTime.TIMEOUT)
+                        .map(Holder::ownerHint));
+        assertEquals(Ownership.ABSENT, backend.renew(next));
+    }
 }

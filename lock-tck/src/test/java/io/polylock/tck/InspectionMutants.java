@@ -124,6 +124,19 @@ final class InspectionMutants {
                             public Optional<Holder> revoke(LockName name, Duration answerWithin) {
                                 return super.revoke(name, answerWithin).or(() -> backend.lastHolder(name));
                             }
+                        }),
+                withFeature(
+                        "I14",
+                        "revokes any holder, and reports only the named one",
+                        "INS-4",
+                        Inspection.class,
+                        backend -> new DelegatingInspection(backend.operator()) {
+                            @Override
+                            public Optional<Holder> revokeIfHeldBy(
+                                    LockName name, String ownerHint, Duration answerWithin) {
+                                return revoke(name, answerWithin)
+                                        .filter(holder -> holder.ownerHint().equals(ownerHint));
+                            }
                         }));
     }
 

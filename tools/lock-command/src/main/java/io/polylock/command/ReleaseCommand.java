@@ -74,14 +74,15 @@ final class ReleaseCommand implements Callable<Integer> {
                 messages.print(shown + "stays as it is; --force does not ask");
                 return ExitCodes.NO;
             }
-            Optional<Holder> current = inspection.inspect(lock, StoreOptions.ANSWER_WITHIN);
-            if (isAnother(current, asked.get())) {
-                messages.print(
-                        shown + "stays as it is, because it is now " + HolderText.sentence(current.orElseThrow()));
+            Optional<Holder> revoked =
+                    inspection.revokeIfHeldBy(lock, asked.get().ownerHint(), StoreOptions.ANSWER_WITHIN);
+            Optional<Holder> next =
+                    revoked.isPresent() ? Optional.empty() : inspection.inspect(lock, StoreOptions.ANSWER_WITHIN);
+            if (next.isPresent()) {
+                messages.print(shown + "stays as it is, because it is now " + HolderText.sentence(next.get()));
                 return ExitCodes.NO;
             }
-            // No store compares the holder and revokes in one step.
-            Optional<Holder> revoked = current.flatMap(same -> inspection.revoke(lock, StoreOptions.ANSWER_WITHIN));
+            // Only a third-party backend that compares and revokes in two steps can get here with another holder.
             if (isAnother(revoked, asked.get())) {
                 messages.print(shown + "got another holder in the last moment, which has lost it");
             }
@@ -90,8 +91,7 @@ final class ReleaseCommand implements Callable<Integer> {
     }
 
     private static boolean isAnother(Optional<Holder> holder, Holder asked) {
-        return holder.filter(found -> !found.ownerHint().equals(asked.ownerHint())
-                        || !found.fencingToken().equals(asked.fencingToken()))
+        return holder.filter(found -> !found.ownerHint().equals(asked.ownerHint()))
                 .isPresent();
     }
 

@@ -88,6 +88,11 @@ public final class ClusterInspection implements Inspection {
     }
 
     @Override
+    public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+        return inspection.revokeIfHeldBy(name, ownerHint, answerWithin);
+    }
+
+    @Override
     public Page list(Optional<String> after, int limit, Duration answerWithin) {
         Optional<Position> requested = after.map(Position::parse);
         executor.requireOpen();

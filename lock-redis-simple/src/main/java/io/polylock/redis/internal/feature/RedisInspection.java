@@ -66,7 +66,12 @@ public final class RedisInspection implements Inspection {
 
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
-        Object reply = executor.runOnUnreservedConnection(calls.revoke(name), Deadline.in(answerWithin));
+        return revokeIfHeldBy(name, "", answerWithin);
+    }
+
+    @Override
+    public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
+        Object reply = executor.runOnUnreservedConnection(calls.revoke(name, ownerHint), Deadline.in(answerWithin));
         Optional<Holder> holder = holder(name, reply);
         if (reply instanceof List<?> record && holder.isPresent() && record.get(1) == null) {
             throw new LockBackendException(

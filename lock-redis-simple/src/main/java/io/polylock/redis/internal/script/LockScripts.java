@@ -436,9 +436,10 @@ public final class LockScripts {
     public static final Script INSPECT = Script.of(READ, READ_HOLDER, "return found");
 
     /*
-     * Deletes a lock for any owner, and signals a waiting backend. Deletes only strings.
+     * Deletes a lock, and signals a waiting backend. Deletes only strings.
      * KEYS: 1 lock, 2 companion, 3 waiting list.
-     * Returns the same as INSPECT.
+     * ARGV: 1 beginning of the owner token, or empty for any owner.
+     * Returns the same as INSPECT, and null also for another owner.
      */
     public static final Script REVOKE = Script.of(
             READ,
@@ -447,6 +448,9 @@ public final class LockScripts {
             """
             if held ~= 'string' then
               return found
+            end
+            if string.sub(found[2], 1, #ARGV[1]) ~= ARGV[1] then
+              return false
             end
             """,
             DELETE,

@@ -104,8 +104,8 @@ public final class ScriptCalls {
         return LockScripts.INSPECT.on(lockAndCompanion(name), List.of());
     }
 
-    public Script.Call revoke(LockName name) {
-        return LockScripts.REVOKE.onOptionalLast(allKeys(name), List.of());
+    public Script.Call revoke(LockName name, String ownerHint) {
+        return LockScripts.REVOKE.onOptionalLast(allKeys(name), List.of(ownerHint));
     }
 
     /** Lists locks. Names a key that it does not read, because some managed services reject scripts without keys. */
