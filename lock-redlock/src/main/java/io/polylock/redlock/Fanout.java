@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
@@ -18,7 +19,8 @@ import java.util.function.Function;
  *
  * <ol>
  *   <li>Sends the request to every node, without waiting for an answer.
- *   <li>Waits for one node after the other, 0.5 to 2 ms each, until the answers decide the result or the time limit ends.
+ *   <li>Waits for one node after the other, 0.5 to 2 ms each and longer under load, until the answers decide the result or the time
+ *       limit ends.
  *   <li>Waits for the other answers as long as the request has taken so far, at least 2 ms. This is cheaper than step 4.
  *   <li>Reads the answers that are still missing in the background, so that a node that hangs does not delay the request.
  * </ol>
@@ -32,7 +34,11 @@ final class Fanout {
 
     private static final long LONGEST_WAIT_NANOS = Duration.ofMillis(2).toNanos();
 
+    /** With many threads each waits longer, because their wake-ups would otherwise take the processor time that the answers need. */
+    private static final long WAIT_NANOS_PER_THREAD = Duration.ofNanos(250_000).toNanos();
+
     private final LockClock clock;
+    private final AtomicInteger waitingThreads = new AtomicInteger();
 
     Fanout(LockClock clock) {
         this.clock = clock;
@@ -83,21 +89,31 @@ final class Fanout {
             Function<QuorumNode, Optional<NodeHealth>> health) {
         long start = clock.nanoTime();
         List<Sent<T>> open = sendToAll(nodes, start, request, health);
-        long wait = FIRST_WAIT_NANOS;
-        while (!open.isEmpty() && !request.isDecided()) {
-            long left = within.toNanos() - (clock.nanoTime() - start);
-            if (left <= 0) {
-                break;
-            }
-            readEach(open, Math.min(wait, left), request);
-            wait = Math.min(LONGEST_WAIT_NANOS, 2 * wait);
-        }
+        awaitDecision(open, start + within.toNanos(), request);
         long took = clock.nanoTime() - start;
         long end = start + Math.min(Math.max(2 * took, took + LEAST_EXTRA_NANOS), within.toNanos());
         for (Sent<T> each : open) {
             if (!tryRead(each, Math.max(0, end - clock.nanoTime()), request)) {
                 readInBackground(each, request);
             }
+        }
+    }
+
+    private <T> void awaitDecision(List<Sent<T>> open, long endNanos, Request<T> request) {
+        long leastWait =
+                Math.min(waitingThreads.incrementAndGet() * WAIT_NANOS_PER_THREAD, (endNanos - clock.nanoTime()) / 8);
+        try {
+            long wait = FIRST_WAIT_NANOS;
+            while (!open.isEmpty() && !request.isDecided()) {
+                long left = endNanos - clock.nanoTime();
+                if (left <= 0) {
+                    break;
+                }
+                readEach(open, Math.min(Math.max(wait, leastWait), left / open.size() + 1), request);
+                wait = Math.min(LONGEST_WAIT_NANOS, 2 * wait);
+            }
+        } finally {
+            waitingThreads.decrementAndGet();
         }
     }
 

@@ -47,6 +47,8 @@ public final class RedlockBackend implements LockBackend {
     private final ClockSkewMonitor clocks;
     private final QuorumAdministration administration;
     private final List<BackendFeature> features = new ArrayList<>();
+    private final Admission acquisitions = new Admission();
+    private final Admission releases = new Admission();
     private final String name;
     private volatile boolean closed;
 
@@ -139,7 +141,9 @@ public final class RedlockBackend implements LockBackend {
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         requireOpen();
-        return new QuorumAcquire(quorum, fanout, options, clocks, request, Optional.empty()).run();
+        return acquisitions.run(
+                request,
+                admitted -> new QuorumAcquire(quorum, fanout, options, clocks, admitted, Optional.empty()).run());
     }
 
     @Override
@@ -152,7 +156,7 @@ public final class RedlockBackend implements LockBackend {
     @Override
     public Ownership release(LockRequest request) {
         requireOpen();
-        return countOwnership(request, Operation.RELEASE);
+        return releases.run(request, admitted -> countOwnership(admitted, Operation.RELEASE));
     }
 
     private Ownership countOwnership(LockRequest request, Operation operation) {
@@ -232,7 +236,9 @@ public final class RedlockBackend implements LockBackend {
         public Acquisition handOver(OwnerToken giver, LockRequest heir) {
             requireOpen();
             List<QuorumNode> unused = quorum.releaseLateGrants(giver);
-            return new QuorumAcquire(quorum, fanout, options, clocks, heir, Optional.of(giver)).run();
+            return releases.run(
+                    heir,
+                    admitted -> new QuorumAcquire(quorum, fanout, options, clocks, admitted, Optional.of(giver)).run());
         }
     }
 }
