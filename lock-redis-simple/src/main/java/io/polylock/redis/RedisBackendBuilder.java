@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
@@ -192,7 +191,7 @@ record RedisBackendBuilder(
     private static PooledScriptExecutor executor(ConnectionPool pool, int connections, RedisOptions options) {
         return new PooledScriptExecutor(
                 pool,
-                AcquireLimiter.forPool(connections),
+                connections,
                 options.replicas() == 0
                         ? Optional.empty()
                         : Optional.of(new ReplicaAcknowledgement(options.replicas(), options.replicasWithin())));

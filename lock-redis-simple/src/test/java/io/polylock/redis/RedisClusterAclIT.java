@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
 import io.polylock.redis.internal.cluster.ClusterTopology;
@@ -175,9 +174,7 @@ class RedisClusterAclIT {
         ClusterTopology topology = new ClusterTopology(
                 url.hosts(),
                 address -> new PooledScriptExecutor(
-                        new DirectConnectionPool(address, url.settings()),
-                        AcquireLimiter.forPool(1),
-                        Optional.empty()));
+                        new DirectConnectionPool(address, url.settings()), 1, Optional.empty()));
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
         try (topology;
                 SignalSubscriber subscriber = ClusterSignalSubscriber.factory(

@@ -13,7 +13,6 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterTopology;
@@ -421,7 +420,7 @@ class RedisClusterIT {
                                         .hosts()
                                         .get(0),
                                 url.settings()),
-                        AcquireLimiter.forPool(url.settings().pool()),
+                        url.settings().pool(),
                         Optional.empty()));
         ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:"));
         LockRequest request = fresh(NAME);

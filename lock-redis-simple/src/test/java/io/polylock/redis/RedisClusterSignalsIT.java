@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
-import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
@@ -181,7 +180,7 @@ class RedisClusterSignalsIT {
                 url.hosts(),
                 address -> new PooledScriptExecutor(
                         new DirectConnectionPool(address, url.settings()),
-                        AcquireLimiter.forPool(url.settings().pool()),
+                        url.settings().pool(),
                         Optional.empty()));
         ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
         Map<String, Boolean> needed = new ConcurrentHashMap<>();

@@ -25,11 +25,13 @@ public final class AcquireLimiter {
      * @param connections the largest number of connections, or a negative number if there is no limit
      */
     public static AcquireLimiter forPool(int connections) {
-        if (connections < 0) {
-            return new AcquireLimiter(Integer.MAX_VALUE);
-        }
+        return new AcquireLimiter(connections < 0 ? Integer.MAX_VALUE : unreserved(connections));
+    }
+
+    /** The number of connections that {@link #forPool} does not reserve. */
+    public static int unreserved(int connections) {
         int reserved = Math.min(MOST_RESERVED, Math.max(1, connections / 4));
-        return new AcquireLimiter(Math.max(1, connections - reserved));
+        return Math.max(1, connections - reserved);
     }
 
     /** Takes a permit, which {@link #leave} returns. Returns false if none was free before the deadline. */

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -24,5 +28,11 @@ public final class DaemonThreads {
     public static ThreadFactory numbered(String name) {
         AtomicInteger next = new AtomicInteger(1);
         return task -> create(name + "-" + next.getAndIncrement(), task);
+    }
+
+    /** A pool that starts a thread whenever none is idle. A thread ends after one idle second. */
+    public static ExecutorService onDemand(String name) {
+        return new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> create(name, task));
     }
 }

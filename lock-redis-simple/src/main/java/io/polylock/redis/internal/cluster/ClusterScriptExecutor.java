@@ -17,9 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -40,13 +39,7 @@ public final class ClusterScriptExecutor implements ScriptExecutor {
     private static final long FIRST_PAUSE_MILLIS = 5;
 
     private final ClusterTopology topology;
-    private final ThreadPoolExecutor workers = new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE,
-            1,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            task -> DaemonThreads.create("polylock-redis-cluster", task));
+    private final ExecutorService workers = DaemonThreads.onDemand("polylock-redis-cluster");
 
     /** {@link PooledScriptExecutor#run} or {@link PooledScriptExecutor#runOnUnreservedConnection}. */
     private interface NodeRequest {

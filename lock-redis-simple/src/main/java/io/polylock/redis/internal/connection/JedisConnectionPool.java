@@ -11,10 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,7 +31,7 @@ import redis.clients.jedis.util.Pool;
 public final class JedisConnectionPool implements ConnectionPool {
 
     private final Pool<Connection> pool;
-    private final ThreadPoolExecutor workers;
+    private final ExecutorService workers;
     private final IdleCheck idleCheck = new IdleCheck();
 
     /** The number of requests that are borrowing a connection at the moment. */
@@ -42,13 +41,7 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     public JedisConnectionPool(Pool<Connection> pool) {
         this.pool = pool;
-        this.workers = new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE,
-                1,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                task -> DaemonThreads.create("polylock-redis-connections", task));
+        this.workers = DaemonThreads.onDemand("polylock-redis-connections");
     }
 
     @Override

@@ -3,15 +3,20 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
@@ -29,12 +34,17 @@ import redis.clients.jedis.exceptions.JedisNoScriptException;
  *   <li>{@code useAndReturn} returns the connection and translates an error into what is known about the outcome.
  * </ol>
  *
- * <p>Thread-safe.
+ * <p>Scripts that would wait for a connection share round trips through a {@link RequestQueue}. The requests of holders, such as
+ * renewals and releases, have their own queue, so that they never wait behind acquire requests. Thread-safe.
  */
 public final class PooledScriptExecutor implements ScriptExecutor {
 
+    private static final Duration UNTIL_THE_DEADLINE = Duration.ofNanos(Long.MAX_VALUE);
+
     private final ConnectionPool pool;
-    private final AcquireLimiter acquireLimiter;
+    private final ExecutorService senderThreads = DaemonThreads.onDemand("polylock-redis-sender");
+    private final RequestQueue acquireQueue;
+    private final RequestQueue holderQueue;
     private final Optional<ReplicaAcknowledgement> replicas;
     private final ServerCheck serverCheck = new ServerCheck();
 
@@ -46,41 +56,37 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     /**
      * Creates an executor without connecting.
      *
+     * @param connections the size of the pool, or a negative number if it has no limit
      * @param replicas the replicas that must acknowledge a grant or a renewal, if any
      */
-    public PooledScriptExecutor(
-            ConnectionPool pool, AcquireLimiter acquireLimiter, Optional<ReplicaAcknowledgement> replicas) {
+    public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
-        this.acquireLimiter = acquireLimiter;
+        int limit = connections < 0 ? Integer.MAX_VALUE : connections;
+        this.acquireQueue =
+                new RequestQueue(AcquireLimiter.unreserved(limit), senderThreads, this::runBatch, pool::place);
+        this.holderQueue = new RequestQueue(limit, senderThreads, this::runBatch, pool::place);
         this.replicas = replicas;
     }
 
     @Override
     public Object run(Script.Call call, Deadline deadline) {
-        RedisConnection connection = borrow(deadline);
-        return useAndReturn(connection, () -> execute(connection, call, deadline));
+        return runOrQueue(holderQueue, call, deadline);
     }
 
     @Override
     public Object runOnUnreservedConnection(Script.Call call, Deadline deadline) {
-        enter(deadline);
-        try {
-            return run(call, deadline);
-        } finally {
-            acquireLimiter.leave();
-        }
+        return runOrQueue(acquireQueue, call, deadline);
     }
 
     @Override
     public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        ScriptBatch batch = new ScriptBatch(this, calls, deadline, replicas);
-        try {
-            RedisConnection connection = borrow(deadline);
-            Object unused = useAndReturn(connection, () -> batch.run(connection));
-        } catch (LockBackendException e) {
-            batch.fail(e);
+        List<BatchedRequest> requests = calls.stream()
+                .map(call -> new BatchedRequest(call, deadline, pool::place))
+                .toList();
+        for (Queue<BatchedRequest> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
+            runBatch(ScriptBatch.take(unsent));
         }
-        return batch.results();
+        return requests.stream().map(BatchedRequest::result).toList();
     }
 
     /**
@@ -109,39 +115,12 @@ public final class PooledScriptExecutor implements ScriptExecutor {
 
     /** Sends a script whose reply is read later. Does not wait for replicas. */
     public PendingReply send(Script.Call call, Deadline deadline) {
-        RedisConnection connection = borrow(deadline);
-        boolean sent = false;
-        try {
-            requireTime(deadline);
-            connection.setDeadline(deadline);
-            connection.send(command(call));
-            connection.flush();
-            sent = true;
-            return new PendingReply(
-                    connection, deadline, () -> useAndReturn(connection, () -> receive(connection, call, deadline)));
-        } catch (JedisException e) {
-            pool.discardIdle(connection);
-            throw RedisErrors.noAnswer(place(), e);
-        } finally {
-            if (!sent) {
-                pool.discard(connection);
-            }
-        }
+        return sendOrQueue(holderQueue, call, deadline);
     }
 
     /** Sends a script that acquires a lock, and counts it as {@link #runOnUnreservedConnection} does until the reply was read. */
     public PendingReply sendLimited(Script.Call call, Deadline deadline) {
-        enter(deadline);
-        boolean sent = false;
-        try {
-            PendingReply reply = send(call, deadline).thenRun(acquireLimiter::leave);
-            sent = true;
-            return reply;
-        } finally {
-            if (!sent) {
-                acquireLimiter.leave();
-            }
-        }
+        return sendOrQueue(acquireQueue, call, deadline);
     }
 
     @Override
@@ -157,15 +136,73 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     @Override
     public void close() {
         pool.close();
+        senderThreads.shutdown();
     }
 
-    private void enter(Deadline deadline) {
+    private Object runOrQueue(RequestQueue queue, Script.Call call, Deadline deadline) {
+        if (!queue.tryEnter()) {
+            return queue.add(call, deadline).reply(UNTIL_THE_DEADLINE).orElseThrow();
+        }
         try {
-            if (!acquireLimiter.tryEnter(deadline)) {
-                throw RedisErrors.allInUse(place());
+            RedisConnection connection = borrow(deadline);
+            return useAndReturn(connection, () -> execute(connection, call, deadline));
+        } finally {
+            queue.leave();
+        }
+    }
+
+    private PendingReply sendOrQueue(RequestQueue queue, Script.Call call, Deadline deadline) {
+        if (!queue.tryEnter()) {
+            return queue.add(call, deadline);
+        }
+        RedisConnection connection;
+        try {
+            connection = borrowAndWrite(call, deadline);
+        } catch (RuntimeException | Error e) {
+            queue.leave();
+            throw e;
+        }
+        return new UnreadReply(connection, deadline, () -> {
+            try {
+                return useAndReturn(connection, () -> receive(connection, call, deadline));
+            } finally {
+                queue.leave();
             }
-        } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
+        });
+    }
+
+    private RedisConnection borrowAndWrite(Script.Call call, Deadline deadline) {
+        RedisConnection connection = borrow(deadline);
+        boolean sent = false;
+        try {
+            requireTime(deadline);
+            connection.setDeadline(deadline);
+            connection.send(command(call));
+            connection.flush();
+            sent = true;
+            return connection;
+        } catch (JedisException e) {
+            pool.discardIdle(connection);
+            throw RedisErrors.noAnswer(place(), e);
+        } finally {
+            if (!sent) {
+                pool.discard(connection);
+            }
+        }
+    }
+
+    /** Gives every request a result. */
+    private void runBatch(List<BatchedRequest> requests) {
+        ScriptBatch batch = new ScriptBatch(this, requests, replicas);
+        try {
+            requireTime(batch.deadline());
+            RedisConnection connection = borrow(batch.deadline());
+            Object unused = useAndReturn(connection, () -> {
+                batch.run(connection);
+                return batch;
+            });
+        } catch (LockBackendException e) {
+            requests.forEach(request -> request.fail(e));
         }
     }
 
@@ -240,7 +277,7 @@ public final class PooledScriptExecutor implements ScriptExecutor {
         return cached.add(call.script()) ? call.byText() : call.byDigest();
     }
 
-    void requireTime(Deadline deadline) {
+    private void requireTime(Deadline deadline) {
         if (deadline.hasPassed()) {
             throw RedisErrors.noTimeLeft(place());
         }

@@ -8,128 +8,137 @@ import io.polylock.redis.internal.execution.ScriptExecutor.Result;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
+import java.util.Queue;
+import java.util.Set;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisNoScriptException;
 
-/** Several scripts that share round trips on one connection, and their results. For one thread. */
+/**
+ * Several scripts that share a round trip on one connection. Redis replies in the order of the requests, and the batch reads every
+ * reply, also one whose caller has given up. For one thread.
+ */
 final class ScriptBatch {
 
-    /**
-     * The number of scripts that are sent before the first reply is read. More might not fit into the buffers of the socket; then
-     * client and server would both wait for the other one to read.
-     */
-    private static final int MOST_UNANSWERED = 32;
+    /** A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
+    private static final int MOST_BYTES = 32 * 1024;
 
     private final PooledScriptExecutor executor;
-    private final List<Script.Call> calls;
+    private final List<BatchedRequest> requests;
     private final Deadline deadline;
     private final Optional<ReplicaAcknowledgement> replicas;
-    private final List<Result> results = new ArrayList<>();
-    private boolean acknowledged;
+    private final Map<BatchedRequest, Result> unacknowledged = new LinkedHashMap<>();
+    private Optional<LockBackendException> serverError = Optional.empty();
 
     ScriptBatch(
-            PooledScriptExecutor executor,
-            List<Script.Call> calls,
-            Deadline deadline,
-            Optional<ReplicaAcknowledgement> replicas) {
+            PooledScriptExecutor executor, List<BatchedRequest> requests, Optional<ReplicaAcknowledgement> replicas) {
         this.executor = executor;
-        this.calls = calls;
-        this.deadline = deadline;
+        this.requests = requests;
+        this.deadline = requests.stream()
+                .map(BatchedRequest::deadline)
+                .reduce((one, other) -> one.nanos() - other.nanos() > 0 ? one : other)
+                .orElseThrow();
         this.replicas = replicas;
     }
 
+    /** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
+    static List<BatchedRequest> take(Queue<BatchedRequest> queue) {
+        List<BatchedRequest> taken = new ArrayList<>();
+        for (int bytes = 0; bytes < MOST_BYTES && !queue.isEmpty(); ) {
+            BatchedRequest next = queue.remove();
+            if (!next.isDone()) {
+                taken.add(next);
+                bytes += next.bytes();
+            }
+        }
+        return taken;
+    }
+
+    /** The latest deadline of the requests. */
+    Deadline deadline() {
+        return deadline;
+    }
+
     /**
-     * Runs all scripts.
+     * Runs the scripts, and completes each request as soon as its result is known.
      *
      * @throws LockBackendException also after all scripts have a result, if one of them failed by an error that concerns the
      *     server: the connection must not be used again
      */
-    List<Result> run(RedisConnection connection) {
-        while (results.size() < calls.size()) {
-            int end = Math.min(results.size() + MOST_UNANSWERED, calls.size());
-            runTogether(connection, calls.subList(results.size(), end));
+    void run(RedisConnection connection) {
+        connection.setDeadline(deadline);
+        List<BatchedRequest> written = new ArrayList<>(requests.size());
+        for (BatchedRequest request : requests) {
+            if (request.claim()) {
+                connection.send(executor.command(request.call()));
+                written.add(request);
+            }
+        }
+        for (List<BatchedRequest> notCached = readReplies(connection, written); !notCached.isEmpty(); ) {
+            notCached = readReplies(connection, sendAgain(connection, notCached));
         }
         awaitReplicas(connection);
-        for (Result result : results) {
-            if (result instanceof Result.Failed failed && RedisErrors.concernsServer(failed.failure())) {
-                throw failed.failure();
-            }
-        }
-        return results;
-    }
-
-    /** Lets leases fail that the replicas did not acknowledge. The other results stay. */
-    private void awaitReplicas(RedisConnection connection) {
-        try {
-            if (replicas.isPresent() && leases().length > 0) {
-                replicas.get().await(connection, deadline, executor.place());
-            }
-        } catch (LockBackendException e) {
-            failLeases(e);
-        }
-        acknowledged = true;
-    }
-
-    private void failLeases(LockBackendException failure) {
-        for (int i : leases()) {
-            results.set(i, new Result.Failed(failure));
+        if (serverError.isPresent()) {
+            throw serverError.get();
         }
     }
 
-    /** Ends a batch that was interrupted by an error. Scripts without a reply fail, and leases that no replica acknowledged. */
-    void fail(LockBackendException failure) {
-        if (replicas.isPresent() && !acknowledged) {
-            failLeases(failure);
-        }
-        while (results.size() < calls.size()) {
-            results.add(new Result.Failed(failure));
-        }
-    }
-
-    List<Result> results() {
-        return results;
-    }
-
-    private void runTogether(RedisConnection connection, List<Script.Call> together) {
-        executor.requireTime(deadline);
-        connection.setDeadline(deadline);
-        together.forEach(call -> connection.send(executor.command(call)));
-        int first = results.size();
-        List<Integer> notCached = new ArrayList<>();
-        for (int i = 0; i < together.size(); i++) {
+    /** Returns the requests whose script the server no longer had. They have not run. */
+    private List<BatchedRequest> readReplies(RedisConnection connection, List<BatchedRequest> written) {
+        List<BatchedRequest> notCached = new ArrayList<>();
+        for (BatchedRequest request : written) {
             try {
-                results.add(new Result.Reply(connection.receive()));
+                answered(request, connection.receive());
+            } catch (JedisNoScriptException e) {
+                notCached.add(request);
             } catch (JedisDataException e) {
-                results.add(new Result.Failed(RedisErrors.refused(executor.place(), e)));
-                if (e instanceof JedisNoScriptException) {
-                    notCached.add(i);
+                LockBackendException failure = RedisErrors.refused(executor.place(), e);
+                request.complete(new Result.Failed(failure));
+                if (RedisErrors.concernsServer(failure)) {
+                    serverError = Optional.of(failure);
                 }
             }
         }
-        for (int i : notCached) {
-            results.set(first + i, runByText(connection, together.get(i)));
+        return notCached;
+    }
+
+    private void answered(BatchedRequest request, Object reply) {
+        if (replicas.isPresent() && request.call().script().isLease(reply)) {
+            unacknowledged.put(request, new Result.Reply(reply));
+        } else {
+            request.complete(new Result.Reply(reply));
         }
     }
 
-    private Result runByText(RedisConnection connection, Script.Call call) {
+    /** Sends the text of each script once, which puts it into the cache for the following requests. */
+    private List<BatchedRequest> sendAgain(RedisConnection connection, List<BatchedRequest> notCached) {
+        Set<Script> sentAsText = new HashSet<>();
+        List<BatchedRequest> written = new ArrayList<>();
+        for (BatchedRequest request : notCached) {
+            Script.Call call = request.call();
+            if (request.deadline().hasPassed()) {
+                request.complete(new Result.Failed(RedisErrors.noTimeLeft(executor.place())));
+            } else {
+                connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
+                written.add(request);
+            }
+        }
+        return written;
+    }
+
+    private void awaitReplicas(RedisConnection connection) {
+        if (unacknowledged.isEmpty()) {
+            return;
+        }
         try {
-            executor.requireTime(deadline);
-            return new Result.Reply(connection.exchange(call.byText(), deadline));
+            replicas.orElseThrow().await(connection, deadline, executor.place());
+            unacknowledged.forEach(BatchedRequest::complete);
         } catch (LockBackendException e) {
-            return new Result.Failed(e);
-        } catch (JedisDataException e) {
-            return new Result.Failed(RedisErrors.refused(executor.place(), e));
+            unacknowledged.keySet().forEach(request -> request.fail(e));
         }
-    }
-
-    /** The positions of the replies that grant or renew a lease. */
-    private int[] leases() {
-        return IntStream.range(0, results.size())
-                .filter(i -> results.get(i) instanceof Result.Reply reply
-                        && calls.get(i).script().isLease(reply.value()))
-                .toArray();
     }
 }
