@@ -3,6 +3,7 @@ package io.polylock.soak;
 
 import io.polylock.tck.FaultProxy;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -45,12 +46,19 @@ final class ProxiedWorker implements AutoCloseable {
         List<FaultProxy> proxies = store.nodes().stream()
                 .map(server -> FaultProxy.to("127.0.0.1", server.port()))
                 .toList();
-        String url = store.url();
+        String url = store.url() + poolOption(store.url());
         for (int i = 0; i < proxies.size(); i++) {
             url = url.replace(
                     ":" + store.nodes().get(i).port(), ":" + proxies.get(i).port());
         }
         return new ProxiedWorker(seed, url, proxies, locks, recorder, numbers);
+    }
+
+    private static String poolOption(String url) {
+        String option = (url.contains("?") ? "&" : "?") + (url.startsWith("jdbc:") ? "polylock.pool=" : "pool=");
+        return Optional.ofNullable(System.getProperty("polylock.soak.pool"))
+                .map(option::concat)
+                .orElse("");
     }
 
     private SoakWorkerProcess startWorker() {

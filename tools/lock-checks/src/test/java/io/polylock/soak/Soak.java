@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 record Soak(long seed, Duration length) {
 
-    private static final int LOCKS = 4;
+    private static final int LOCKS = Integer.getInteger("polylock.soak.locks", 4);
     private static final int WORKERS = 3;
     private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests each backend with random faults. {@code -Dpolylock.soak.seconds} sets the duration, and {@code
- * -Dpolylock.soak.seed} repeats a plan.
+ * -Dpolylock.soak.seed} repeats a plan. Each process has three threads for every four locks, so {@code -Dpolylock.soak.locks=16
+ * -Dpolylock.soak.pool=2} gives it more threads than connections.
  */
 @Tag("full")
 class SoakIT {

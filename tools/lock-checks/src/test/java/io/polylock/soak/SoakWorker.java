@@ -25,8 +25,6 @@ final class SoakWorker {
     /** The line that asks the process to end. */
     static final String STOP = "stop";
 
-    private static final int CLIENTS = 3;
-
     private SoakWorker() {}
 
     /** Takes its number, the seed, and the names of the locks. */
@@ -46,8 +44,9 @@ final class SoakWorker {
                 ManagerOptions.DEFAULTS.withLabel("soak worker " + number).withAnswerWithin(SoakClient.TTL);
         try (LockManager manager = LockManager.open(url, options)) {
             List<Thread> clients = new ArrayList<>();
-            for (int i = 0; i < CLIENTS; i++) {
-                int client = number * CLIENTS + i;
+            int threads = Math.max(1, names.size() * 3 / 4);
+            for (int i = 0; i < threads; i++) {
+                int client = number * threads + i;
                 clients.add(new Thread(
                         new SoakClient(client, manager, names, seed, end, recorder), "soak-client-" + client));
             }
