@@ -28,7 +28,6 @@
     <shedlock.version>7.10.1</shedlock.version>
     <!-- built for Jedis 5.1, and also works with the Jedis of Polylock -->
     <shedlock-jedis.version>5.12.0</shedlock-jedis.version>
-    <jmh.version>1.37</jmh.version>
     <batik.version>1.20</batik.version>
   </properties>
 
@@ -132,11 +131,6 @@
       <version>7.6.0.RELEASE</version>
     </dependency>
     <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-      <version>${jmh.version}</version>
-    </dependency>
-    <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
       <version>2.2.2</version>
@@ -184,20 +178,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <!-- generates the code that runs the JMH benchmark -->
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

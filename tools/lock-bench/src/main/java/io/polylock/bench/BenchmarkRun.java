@@ -1,80 +1,104 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.bench;
 
+import io.polylock.bench.Candidate.Role;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
- * Measures all candidates under all workloads. The candidates take turns in each round, so that a slow moment of the
- * machine affects all of them. Compare the results of one run; the times alone mean little.
+ * Measures candidates of one store. They take turns in each round, so that a slow minute of the machine affects all of
+ * them. A candidate that fails is recorded as failed, and the others go on.
  *
- * @param workloads the workloads
- * @param stores the stores to measure, each with its URL if it need not be started
+ * @param url the store that all candidates share; if empty, each gets its own
  */
-record BenchmarkRun(
-        Plan plan, List<Workload> workloads, Map<StoreType, Optional<String>> stores, PrintWriter progress) {
+record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, PrintWriter progress) {
 
-    private static final int WARM_UP_THREADS = 4;
-
-    Results run() {
+    Results run(List<Candidate> candidates) throws IOException {
         Results results = new Results();
-        stores.forEach((storeType, url) -> workloads.stream()
-                .map(Workload::clients)
-                .distinct()
-                .forEach(clients -> measure(storeType, url, clients, results)));
+        List<Setup> setups = new ArrayList<>();
+        try (DelayProxy proxy = new DelayProxy(Workload.DELAY)) {
+            try {
+                candidates.forEach(candidate -> start(candidate, proxy, setups, results));
+                workloads.forEach(workload -> measureRounds(workload, setups, results));
+            } finally {
+                setups.forEach(Setup::close);
+            }
+        }
         return results;
     }
 
-    private void measure(StoreType storeType, Optional<String> url, int clients, Results results) {
-        List<Workload> together = workloads.stream()
-                .filter(workload -> workload.clients() == clients)
-                .toList();
-        List<ClientGroup> groups = new ArrayList<>();
-        try {
-            for (Candidate candidate : Candidate.on(storeType)) {
-                if (together.stream().anyMatch(workload -> workload.supports(candidate))) {
-                    groups.add(ClientGroup.start(candidate, storeType.open(url), clients));
-                }
-            }
-            groups.forEach(this::warmUp);
-            for (int round = 0; round < plan.rounds(); round++) {
-                for (Workload workload : together) {
-                    if (round == 0 || !workload.runsOnce()) {
-                        measure(workload, groups, results);
-                    }
-                }
-            }
-        } finally {
-            groups.forEach(ClientGroup::close);
-        }
-    }
-
-    private void measure(Workload workload, List<ClientGroup> groups, Results results) {
-        for (ClientGroup group : groups) {
-            if (workload.supports(group.candidate())) {
-                progress.println(group.candidate().store().title() + ": "
-                        + group.candidate().title() + ": " + workload.title());
-                progress.flush();
-                workload.measure(group, results);
-            }
-        }
-    }
-
-    private void warmUp(ClientGroup group) {
-        group.runOnEach(number -> new UncontendedTask("warm-up " + number, 500));
-        if (!group.candidate().waits()) {
+    private void start(Candidate candidate, DelayProxy proxy, List<Setup> setups, Results results) {
+        List<Workload> supported =
+                workloads.stream().filter(each -> each.supports(candidate)).toList();
+        if (supported.isEmpty()) {
             return;
         }
-        Duration time = Duration.ofSeconds(plan.warmUp());
-        // first with one lock for each client: with one lock for all, a client would not get it often enough for its
-        // code to be compiled
-        group.runOnEach(number -> new ContendedTask("warm-up " + number, WARM_UP_THREADS, Duration.ZERO, time));
-        if (group.clients().size() > 1) {
-            group.runOnAll(new ContendedTask("warm-up 0", WARM_UP_THREADS, Duration.ZERO, time));
+        report(candidate, "warm-up");
+        try {
+            Setup setup = Setup.start(candidate, url, proxy, plan);
+            setups.add(setup);
+            warmUp(setup, supported);
+        } catch (IOException | RuntimeException e) {
+            report(candidate, "failed: " + e);
+            supported.forEach(workload -> results.fail(workload, candidate));
         }
+    }
+
+    /** Uses few threads, because many would leave no CPU time to the JIT compiler. */
+    private void warmUp(Setup setup, List<Workload> supported) {
+        double seconds = setup.candidate().role() == Role.BARE ? 4 : 10;
+        Duration time = supported.stream().anyMatch(Workload::isTimed) ? plan.seconds(seconds) : Duration.ZERO;
+        setup.client().run(Loads.busy(setup.store().url(), 2, time));
+        if (supported.contains(Workload.BUSY)) {
+            // reaches the code for more threads than connections
+            setup.client().run(Loads.busy(setup.delayedUrl(), 24, plan.seconds(3)));
+        }
+    }
+
+    private void measureRounds(Workload workload, List<Setup> setups, Results results) {
+        List<Setup> order = new ArrayList<>(setups);
+        // an idle candidate with its own store does not disturb the others
+        Executor executor = workload.isTimed() || url.isPresent() ? Runnable::run : task -> new Thread(task).start();
+        for (int round = workload.isTimed() ? 0 : 1; round <= plan.rounds(); round++) {
+            int number = round;
+            order.removeIf(
+                    setup -> !workload.supports(setup.candidate()) || results.failed(workload, setup.candidate()));
+            order.stream()
+                    .map(setup -> CompletableFuture.runAsync(() -> measure(workload, setup, number, results), executor))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            Collections.rotate(order, 1);
+        }
+    }
+
+    /** Round 0 only warms up. */
+    private void measure(Workload workload, Setup setup, int round, Results results) {
+        Candidate candidate = setup.candidate();
+        try {
+            Map<Metric, Double> values = new TreeMap<>(workload.measure(setup, plan));
+            if (round > 0) {
+                values.forEach((metric, value) -> results.add(workload, candidate, metric, value));
+            }
+            StringBuilder line = new StringBuilder(workload.title() + ", round " + round);
+            values.forEach((metric, value) -> line.append("; " + metric.title() + " " + metric.format(value)));
+            report(candidate, line.toString());
+        } catch (Exception e) {
+            report(candidate, workload.title() + " failed: " + e);
+            results.fail(workload, candidate);
+        }
+    }
+
+    private void report(Candidate candidate, String text) {
+        progress.println(candidate.store() + ": " + candidate.title() + ": " + text);
+        progress.flush();
     }
 }

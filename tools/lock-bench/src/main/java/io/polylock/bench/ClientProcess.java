@@ -5,60 +5,53 @@ import io.polylock.servers.ChildJvm;
 import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
-import java.io.Serializable;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Sends tasks to a {@link Client} in another JVM, and receives the results. Not thread-safe. */
 final class ClientProcess implements AutoCloseable {
 
+    private static final int LONGEST_TASK_SECONDS = 90;
+
     private final ChildJvm jvm;
     private final ObjectOutputStream tasks;
     private @Nullable ObjectInputStream results;
 
-    private ClientProcess(ChildJvm jvm) throws IOException {
-        this.jvm = jvm;
-        this.tasks = new ObjectOutputStream(jvm.process().getOutputStream());
+    ClientProcess(Candidate candidate, List<String> jvmOptions) throws IOException {
+        jvm = ChildJvm.start(
+                jvmOptions,
+                Client.class,
+                List.of(candidate.name()),
+                process -> process.redirectError(ProcessBuilder.Redirect.INHERIT));
+        tasks = new ObjectOutputStream(jvm.process().getOutputStream());
     }
 
-    static ClientProcess start(Candidate candidate, String url, Path sharedFile, int number) {
-        List<String> arguments = List.of(candidate.name(), url, sharedFile.toString(), Integer.toString(number));
-        try {
-            return new ClientProcess(ChildJvm.start(
-                    List.of("-Xmx512m"),
-                    Client.class,
-                    arguments,
-                    process -> process.redirectError(ProcessBuilder.Redirect.INHERIT)));
-        } catch (IOException e) {
-            throw new UncheckedIOException("no client of " + candidate + " could be started", e);
-        }
-    }
-
-    void send(Task<?> task) {
+    /** Runs a task. Kills the client if the task hangs, because some libraries wait without a limit. */
+    @SuppressWarnings("unchecked") // a client returns a failure or the result of its task
+    Map<Metric, Double> run(Task task) {
+        Future<?> watchdog = CompletableFuture.runAsync(
+                jvm::kill, CompletableFuture.delayedExecutor(LONGEST_TASK_SECONDS, TimeUnit.SECONDS));
         try {
             tasks.writeObject(task);
             tasks.flush();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Waits for the result of the oldest task that has none yet. */
-    Serializable receive() {
-        try {
             if (results == null) {
-                results = new ObjectInputStream(jvm.process().getInputStream()); // blocks until the client has started
+                results = new ObjectInputStream(jvm.process().getInputStream());
             }
-            Serializable result = (Serializable) results.readObject();
+            Object result = results.readObject();
             if (result instanceof IllegalStateException failure) {
                 throw failure;
             }
-            return result;
+            return (Map<Metric, Double>) result;
         } catch (IOException | ClassNotFoundException e) {
-            throw new IllegalStateException("a client has ended", e);
+            throw new IllegalStateException(
+                    "the client has ended, or was killed after " + LONGEST_TASK_SECONDS + " s without a result", e);
+        } finally {
+            watchdog.cancel(false);
         }
     }
 

@@ -10,7 +10,7 @@ import redis.clients.jedis.RedisClient;
 /** Opens Redis clients whose pool always has a free connection. */
 final class JedisPools {
 
-    private static final int CONNECTIONS = 1_100;
+    private static final int CONNECTIONS = Workload.CALLERS;
 
     private JedisPools() {}
 

@@ -5,12 +5,11 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -28,8 +27,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Compares the speed of Polylock and other lock libraries on real servers, which it starts.",
             "",
-            "With --rounds 1 it takes about an hour, or a quarter of that with --workloads cost. Run nothing else on the"
-                    + " machine, and compare ratios rather than times."
+            "It takes about a quarter of an hour. Run nothing else on the machine."
         },
         mixinStandardHelpOptions = true)
 final class Main implements Callable<Integer> {
@@ -48,10 +46,11 @@ final class Main implements Callable<Integer> {
 
     @Option(
             names = "--workloads",
+            split = ",",
             paramLabel = "SET",
-            description = "The workloads: ${COMPLETION-CANDIDATES}; all by default. With cost, only those are run that"
-                    + " measure what a lock costs the server, and the time that it takes.")
-    private WorkloadSet workloads = WorkloadSet.ALL;
+            description = "The workloads: ${COMPLETION-CANDIDATES}; all by default. Cost stands for an uncontended lock"
+                    + " on loopback, waiting and renewal.")
+    private List<WorkloadSet> workloads = List.of(WorkloadSet.ALL);
 
     @Option(
             names = "--url",
@@ -65,13 +64,14 @@ final class Main implements Callable<Integer> {
             names = "--out",
             paramLabel = "DIRECTORY",
             description =
-                    "Write results.tsv, results.md and charts to this directory; by default the tables are printed.")
+                    "Write results.tsv, results.md and charts to this directory, and keep its results of other stores"
+                            + " and workloads; by default the tables are printed.")
     private Optional<Path> out = Optional.empty();
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
-            description = "The number of rounds: 1 to 20; 2 by default, 3 with --workloads cost, 1 with --quick.")
+            description = "The number of rounds: 1 to 20; 3 by default, 1 with --quick.")
     private Optional<Integer> rounds = Optional.empty();
 
     @Option(
@@ -94,37 +94,47 @@ final class Main implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         PrintWriter print = Objects.requireNonNull(spec).commandLine().getOut();
-        Map<StoreType, Optional<String>> chosen = new EnumMap<>(StoreType.class);
-        stores.forEach(storeType -> chosen.put(storeType, Optional.ofNullable(urls.get(storeType))));
         Plan plan = plan();
-        Results results = new BenchmarkRun(plan, workloads.workloads(plan), chosen, print).run();
-        if (workloads == WorkloadSet.ALL && chosen.containsKey(StoreType.REDIS) && urls.isEmpty()) {
-            for (Scaling scaling : Scaling.values()) {
-                scaling.measure(plan, results, print);
+        List<Workload> chosen = workloads.stream()
+                .flatMap(set -> set.workloads().stream())
+                .distinct()
+                .sorted()
+                .toList();
+        Results results = earlierResults();
+        boolean failed = false;
+        for (StoreType store : new TreeSet<>(stores)) {
+            Results measured = new BenchmarkRun(plan, chosen, Optional.ofNullable(urls.get(store)), print)
+                    .run(Candidate.on(store));
+            failed |= measured.anyFailed();
+            results.merge(measured);
+            if (out.isPresent()) {
+                Files.write(out.get().resolve("results.tsv"), results.lines());
+                Files.write(out.get().resolve("results.md"), new Report(results).lines());
+                new ChartWriter(results, out.get()).draw(store);
+                print.println("written to " + out.get());
             }
-            HandOffWorkload.measureAll(results, print);
         }
-        List<String> report = new ArrayList<>(List.of("# Benchmark results", "", "## Targets", ""));
-        report.addAll(new Targets(plan, results).table());
-        report.add("");
-        report.addAll(new ServerCapacity(plan, results).table());
-        report.addAll(new Report(results).tables());
         if (out.isEmpty()) {
-            report.forEach(print::println);
-            print.flush();
-            return 0;
+            new Report(results).lines().forEach(print::println);
         }
-        Path directory = Files.createDirectories(out.get());
-        Files.write(directory.resolve("results.tsv"), results.lines());
-        Files.write(directory.resolve("results.md"), report);
-        new ResultCharts(plan, results, directory).draw();
-        print.println("written to " + directory);
         print.flush();
-        return 0;
+        return failed ? 1 : 0;
+    }
+
+    private Results earlierResults() throws IOException {
+        if (out.isEmpty()) {
+            return new Results();
+        }
+        Path file = Files.createDirectories(out.get()).resolve("results.tsv");
+        try {
+            return Files.exists(file) ? Results.parse(Files.readAllLines(file)) : new Results();
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(Objects.requireNonNull(spec).commandLine(), e.getMessage(), e);
+        }
     }
 
     private Plan plan() {
-        Plan plan = quick ? Plan.QUICK : workloads.plan();
+        Plan plan = quick ? Plan.QUICK : Plan.FULL;
         int wanted = rounds.orElse(plan.rounds());
         if (wanted < 1 || wanted > MOST_ROUNDS) {
             CommandLine line = Objects.requireNonNull(spec).commandLine();

@@ -9,8 +9,6 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import redis.clients.jedis.RedisClient;
@@ -20,28 +18,11 @@ final class RedisStore implements RunningStore {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
-    private static final double MICROS_PER_SECOND = 1e6;
-
-    private static final int AT_ONCE = 100_000;
-    private static final String HOLD_MANY =
-            """
-            for i = ARGV[1], ARGV[2] do
-              redis.call('set', 'lock:other ' .. i, 'other', 'px', 3600000)
-            end
-            """;
-    private static final String LEAST_TTL =
-            """
-            local least = math.huge
-            for _, key in ipairs(redis.call('keys', ARGV[1])) do
-              least = math.min(least, redis.call('pttl', key))
-            end
-            return least
-            """;
+    private static final Pattern SCRIPTS = Pattern.compile("cmdstat_eval\\w*:calls=(\\d+),usec=(\\d+)");
 
     private final String url;
     private final Runnable onClose;
     private final List<RedisClient> servers;
-    private long ownRequests;
 
     private RedisStore(String url, Runnable onClose) {
         this.url = url;
@@ -59,29 +40,6 @@ final class RedisStore implements RunningStore {
 
     static RunningStore start() {
         return of(RedisServer.start());
-    }
-
-    /** Starts a server with this number of locks of another client, in the format of Polylock. */
-    static RunningStore startWithLocks(int held) {
-        RedisServer server = RedisServer.start();
-        RunningStore runningStore = of(server);
-        try (RedisClient redis = JedisPools.open(server.url())) {
-            for (int first = 1; first <= held; first += AT_ONCE) {
-                int last = Math.min(held, first + AT_ONCE - 1);
-                redis.eval(HOLD_MANY, 0, Integer.toString(first), Integer.toString(last));
-            }
-        }
-        return runningStore;
-    }
-
-    /** Starts a server behind a {@link DelayProxy}. */
-    static RunningStore startFarAway(Duration roundTrip) {
-        RedisServer server = RedisServer.start();
-        DelayProxy proxy = new DelayProxy(server.port(), roundTrip);
-        return new RedisStore("redis://127.0.0.1:" + proxy.port(), () -> {
-            proxy.close();
-            server.close();
-        });
     }
 
     /** Starts and initialises a new quorum. */
@@ -102,72 +60,19 @@ final class RedisStore implements RunningStore {
         return url;
     }
 
-    /** Subtracts the requests of this method itself. */
+    /** Counts scripts, because all libraries wait and renew with them. That leaves out the pings of idle connections. */
     @Override
-    public RequestCounts requestCounts() {
-        RequestCounts sum = RequestCounts.NOTHING;
+    public ServerUsage usage() {
+        long requests = 0;
+        long micros = 0;
         for (RedisClient server : servers) {
-            String stats = server.info("stats");
-            sum = sum.plus(new RequestCounts(
-                    (long) number(stats, "total_reads_processed"), (long) number(stats, "total_commands_processed")));
+            Matcher scripts = SCRIPTS.matcher(server.info("commandstats"));
+            while (scripts.find()) {
+                requests += Long.parseLong(scripts.group(1));
+                micros += Long.parseLong(scripts.group(2));
+            }
         }
-        long own = servers.size() * ownRequests++;
-        return sum.since(new RequestCounts(own, own));
-    }
-
-    /** Does nothing, because Redis has no tables. */
-    @Override
-    public void updateStatistics() {}
-
-    @Override
-    public Supplier<ServerUsage> startCounting() {
-        ServerUsage before = usage();
-        return () -> usage().minus(before);
-    }
-
-    /** The CPU time is that of the thread that runs all commands. Subtracts the commands of this method itself. */
-    private ServerUsage usage() {
-        double cpuSeconds = 0;
-        double commands = -servers.size() * (double) ownRequests++;
-        double bytes = 0;
-        for (RedisClient server : servers) {
-            String info = server.info();
-            cpuSeconds += number(info, "used_cpu_sys_main_thread") + number(info, "used_cpu_user_main_thread");
-            commands += number(info, "total_commands_processed");
-            bytes += number(info, "total_net_input_bytes") + number(info, "total_net_output_bytes");
-        }
-        return new ServerUsage(Map.of(
-                Metric.SERVER_CPU, cpuSeconds * MICROS_PER_SECOND,
-                Metric.COMMANDS, commands,
-                Metric.TRANSFERRED, bytes));
-    }
-
-    @Override
-    public long permanentRecords() {
-        return servers.stream()
-                .map(server -> server.info("keyspace"))
-                .filter(space -> space.contains("keys="))
-                .mapToLong(space -> (long) (number(space, "keys") - number(space, "expires")))
-                .sum();
-    }
-
-    /**
-     * Searches for the name within the keys, because they may have a prefix. Other keys of a lock live longer than it.
-     */
-    @Override
-    public long shortestTtlMillis(String begin) {
-        return servers.stream()
-                .mapToLong(server -> (Long) server.eval(LEAST_TTL, 0, "*" + begin + "*"))
-                .min()
-                .orElseThrow();
-    }
-
-    private static double number(String info, String name) {
-        Matcher matcher = Pattern.compile("\\b" + name + "[:=](\\d+(\\.\\d+)?)").matcher(info);
-        if (!matcher.find()) {
-            throw new IllegalStateException("the INFO of this Redis does not have " + name);
-        }
-        return Double.parseDouble(matcher.group(1));
+        return new ServerUsage(requests, micros);
     }
 
     @Override

@@ -7,15 +7,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.redisson.Redisson;
 import org.redisson.RedissonMultiLock;
-import org.redisson.api.RFencedLock;
 import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /** The locks of Redisson with its default settings. */
 final class RedissonLockClient implements LockClient {
-
-    private static final int LEASE_SECONDS = 30;
 
     private final List<RedissonClient> clients;
     private final Acquiring acquiring;
@@ -38,19 +35,11 @@ final class RedissonLockClient implements LockClient {
         });
     }
 
-    /** With a lease of 30 seconds that is not renewed. */
-    static LockClient leased(String url) {
+    /** Serves waiting threads in order. */
+    static LockClient fair(String url) {
         return new RedissonLockClient(List.of(client(url)), (clients, name) -> {
-            RLock lock = clients.get(0).getLock(name);
-            lock.lock(LEASE_SECONDS, TimeUnit.SECONDS);
-            return lock::unlock;
-        });
-    }
-
-    static LockClient fenced(String url) {
-        return new RedissonLockClient(List.of(client(url)), (clients, name) -> {
-            RFencedLock lock = clients.get(0).getFencedLock(name);
-            Long unused = lock.lockAndGetToken();
+            RLock lock = clients.get(0).getFairLock(name);
+            lock.lock();
             return lock::unlock;
         });
     }

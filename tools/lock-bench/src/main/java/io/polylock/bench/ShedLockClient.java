@@ -6,41 +6,21 @@ import java.time.Duration;
 import java.time.Instant;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
-import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import net.javacrumbs.shedlock.provider.redis.jedis4.JedisLockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.integration.transaction.PseudoTransactionManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import redis.clients.jedis.RedisClient;
 
 /**
- * ShedLock with its default settings. It never waits, issues no fencing token, and on Redis deletes the key of a released
+ * ShedLock never waits, issues no fencing token, and on Redis deletes the key of a released
  * lock without checking the owner.
  */
 record ShedLockClient(LockProvider locks, Runnable closing) implements LockClient {
 
     private static final Duration TTL = Duration.ofSeconds(30);
-
-    /** A lease. Each renewal replaces the object of ShedLock. */
-    private static final class Held implements HeldLock {
-
-        private SimpleLock lock;
-
-        Held(SimpleLock lock) {
-            this.lock = lock;
-        }
-
-        @Override
-        public void release() {
-            lock.unlock();
-        }
-
-        @Override
-        public void renew() {
-            lock = lock.extend(TTL, Duration.ZERO).orElseThrow();
-        }
-    }
 
     static LockClient throughJedis(String url) {
         RedisClient redis = JedisPools.open(url);
@@ -52,11 +32,13 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
         return new ShedLockClient(new RedisLockProvider(connections), connections::destroy);
     }
 
-    static LockClient onPostgres(String url) {
+    /** With auto-commit, which saves the round trip of each commit. */
+    static LockClient throughDataSource(String url) {
         HikariDataSource pool = SqlPools.open(url);
         return new ShedLockClient(
                 new JdbcTemplateLockProvider(JdbcTemplateLockProvider.Configuration.builder()
                         .withJdbcTemplate(new JdbcTemplate(pool))
+                        .withTransactionManager(new PseudoTransactionManager())
                         .usingDbTime()
                         .build()),
                 pool::close);
@@ -65,7 +47,7 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
     @Override
     public HeldLock acquire(String name) {
         return locks.lock(new LockConfiguration(Instant.now(), name, TTL, Duration.ZERO))
-                .map(Held::new)
+                .<HeldLock>map(lock -> lock::unlock)
                 .orElseThrow(() -> new IllegalStateException(name + " is taken"));
     }
 

@@ -5,32 +5,20 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.spi.BackendUrl;
 import java.time.Duration;
 import java.util.concurrent.locks.Lock;
+import java.util.function.UnaryOperator;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockType;
-import org.springframework.integration.support.locks.RenewableLockRegistry;
+import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** The lock registries of Spring Integration. */
-record SpringLockClient(RenewableLockRegistry<? extends Lock> registry, Runnable closing) implements LockClient {
+record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing) implements LockClient {
 
     private static final long TTL_MILLIS = 30_000;
-
-    private record Held(SpringLockClient client, String name, Lock lock) implements HeldLock {
-
-        @Override
-        public void release() {
-            lock.unlock();
-        }
-
-        @Override
-        public void renew() {
-            client.registry.renewLock(name);
-        }
-    }
 
     /** With pub/sub, which is faster than its other lock type. */
     static LockClient onRedis(String url) {
@@ -43,10 +31,16 @@ record SpringLockClient(RenewableLockRegistry<? extends Lock> registry, Runnable
         });
     }
 
+    /** With an insertion that does not fail if the lock is taken. */
     static LockClient onPostgres(String url) {
+        return throughDataSource(url, insert -> insert + " ON CONFLICT DO NOTHING");
+    }
+
+    private static LockClient throughDataSource(String url, UnaryOperator<String> dialect) {
         HikariDataSource pool = SqlPools.open(url);
         DefaultLockRepository repository = new DefaultLockRepository(pool);
         repository.setTransactionManager(new JdbcTransactionManager(pool));
+        repository.setInsertQuery(dialect.apply(repository.getInsertQuery()));
         repository.afterPropertiesSet();
         repository.afterSingletonsInstantiated();
         repository.start();
@@ -71,7 +65,7 @@ record SpringLockClient(RenewableLockRegistry<? extends Lock> registry, Runnable
     public HeldLock acquire(String name) {
         Lock lock = registry.obtain(name);
         lock.lock();
-        return new Held(this, name, lock);
+        return lock::unlock;
     }
 
     @Override

@@ -3,11 +3,11 @@ package io.polylock.bench;
 
 import com.zaxxer.hikari.HikariDataSource;
 
-/** Opens connection pools for PostgreSQL that always have a free connection. */
+/** Opens connection pools of the same size for all candidates. */
 final class SqlPools {
 
-    /** Enough for a hundred threads that wait for an advisory lock with a connection each. */
-    private static final int CONNECTIONS = 110;
+    /** The default of Polylock. */
+    static final int CONNECTIONS = 8;
 
     private SqlPools() {}
 
@@ -15,7 +15,7 @@ final class SqlPools {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(url);
         pool.setMaximumPoolSize(CONNECTIONS);
-        pool.setMinimumIdle(1);
+
         return pool;
     }
 }

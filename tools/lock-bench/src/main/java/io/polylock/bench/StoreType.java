@@ -6,19 +6,19 @@ import java.util.Optional;
 
 /** The kinds of stores. */
 enum StoreType {
-    REDIS("one Redis") {
+    REDIS("one Redis", 6379) {
         @Override
         RunningStore open(Optional<String> url) {
             return url.map(RedisStore::at).orElseGet(RedisStore::start);
         }
     },
-    POSTGRESQL("PostgreSQL") {
+    POSTGRESQL("PostgreSQL", 5432) {
         @Override
         RunningStore open(Optional<String> url) {
             return url.map(PostgresStore::at).orElseGet(PostgresStore::start);
         }
     },
-    QUORUM("five Redis servers") {
+    QUORUM("five Redis servers", 6379) {
         @Override
         RunningStore open(Optional<String> url) {
             return url.map(RedisStore::at).orElseGet(() -> RedisStore.startQuorum(NODES));
@@ -29,12 +29,19 @@ enum StoreType {
 
     private final String title;
 
-    StoreType(String title) {
+    private final int defaultPort;
+
+    StoreType(String title, int defaultPort) {
+        this.defaultPort = defaultPort;
         this.title = title;
     }
 
     /** Starts a store, or uses the one at the given URL. */
     abstract RunningStore open(Optional<String> url);
+
+    int defaultPort() {
+        return defaultPort;
+    }
 
     String title() {
         return title;

@@ -2,13 +2,11 @@
 package io.polylock.bench;
 
 import java.io.Serializable;
+import java.util.Map;
 
-/**
- * A task for a {@link Client}.
- *
- * @param <R> the type of the result
- */
-interface Task<R extends Serializable> extends Serializable {
+/** Work for a {@link Client}, which is sent to its JVM. */
+interface Task extends Serializable {
 
-    R run(Client client) throws Exception;
+    /** Does the work, and returns what it has measured. */
+    Map<Metric, Double> run(Client client) throws Exception;
 }

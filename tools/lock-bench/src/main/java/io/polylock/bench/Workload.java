@@ -1,28 +1,72 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.bench;
 
-/** What the clients do while a candidate is measured. Equal records are the same workload. */
-interface Workload {
+import io.polylock.bench.Candidate.Role;
+import java.time.Duration;
+import java.util.Map;
 
-    /** The heading in the report. */
-    String title();
+/** What a candidate does while it is measured. */
+enum Workload {
+    BUSY("A busy service", "200 threads lock a new name each time. The store is 2 ms away."),
+    BUSY_CROWD("A busy service with 2,000 threads", "The load of the busy service, with ten times as many threads."),
+    BUSY_ASYNC("A busy service with acquireAsync", "The load of the busy service, with 200 calls in flight."),
+    CONTENDED("One contended lock", "16 threads of one JVM compete for a lock and hold it for 1 ms, on loopback."),
+    UNCONTENDED("An uncontended lock on loopback", "One thread acquires and releases a lock."),
+    UNCONTENDED_DELAYED(
+            "An uncontended lock with a delay", "One thread acquires and releases a lock. The store is 2 ms away."),
+    WAITING("The cost of waiting", "100 threads wait 8 s for a lock that another process holds."),
+    RENEWAL("The cost of renewal", "1,000 locks are held for 12 s. The libraries renew a lock every 10 s.");
 
-    /** The number of clients, each in its own JVM. */
-    int clients();
+    static final Duration DELAY = Duration.ofMillis(2);
+    static final int CALLERS = 200;
 
-    /** Returns true if a candidate can be measured with this workload. */
-    boolean supports(Candidate candidate);
+    private final String title;
+    private final String description;
 
-    /** The role of the candidate that the others are compared with. */
-    default Candidate.Role baseline() {
-        return Candidate.Role.BARE;
+    Workload(String title, String description) {
+        this.title = title;
+        this.description = description;
     }
 
-    /** Returns true if one round is enough, because it takes long and its results vary little. */
-    default boolean runsOnce() {
-        return false;
+    String title() {
+        return title;
     }
 
-    /** Runs the workload once. */
-    void measure(ClientGroup group, Results results);
+    String description() {
+        return description;
+    }
+
+    boolean supports(Candidate candidate) {
+        return switch (this) {
+            case BUSY -> candidate.role() != Role.BARE;
+            case BUSY_CROWD, BUSY_ASYNC -> candidate.role() == Role.POLYLOCK;
+            case CONTENDED, WAITING -> candidate.waits();
+            case UNCONTENDED, UNCONTENDED_DELAYED -> true;
+            case RENEWAL ->
+                candidate == Candidate.RLOCK
+                        || (candidate.role() == Role.POLYLOCK && candidate.store() == StoreType.REDIS);
+        };
+    }
+
+    /** Returns true if the speed of the client counts, so that it needs a warm-up and the whole machine. */
+    boolean isTimed() {
+        return this != WAITING && this != RENEWAL;
+    }
+
+    /** Runs one round. */
+    Map<Metric, Double> measure(Setup setup, Plan plan) throws Exception {
+        ClientProcess client = setup.client();
+        String direct = setup.store().url();
+        String delayed = setup.delayedUrl();
+        return switch (this) {
+            case BUSY -> client.run(Loads.busy(delayed, CALLERS, plan.seconds(3)));
+            case BUSY_CROWD -> client.run(Loads.busy(delayed, 10 * CALLERS, plan.seconds(2)));
+            case BUSY_ASYNC -> client.run(Loads.busyAsync(delayed, CALLERS, plan.seconds(2)));
+            case CONTENDED -> client.run(Loads.contended(direct, 16, plan.seconds(2)));
+            case UNCONTENDED -> client.run(Loads.uncontended(direct, plan.seconds(0.6)));
+            case UNCONTENDED_DELAYED -> client.run(Loads.uncontended(delayed, plan.seconds(0.25)));
+            case WAITING -> ServerCosts.waiting(setup, 100, plan.seconds(8));
+            case RENEWAL -> ServerCosts.renewal(setup, 1_000, plan.seconds(12));
+        };
+    }
 }

@@ -3,40 +3,28 @@ package io.polylock.bench;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 
 /** The workloads that a run can be limited to. */
 enum WorkloadSet {
-    ALL {
-        @Override
-        Plan plan() {
-            return Plan.FULL;
-        }
+    ALL,
+    BUSY,
+    CONTENDED,
+    UNCONTENDED,
+    WAITING,
+    RENEWAL,
+    COST;
 
-        @Override
-        List<Workload> workloads(Plan plan) {
-            return Stream.concat(plan.clientTimes().stream(), plan.serverCosts().stream())
-                    .toList();
-        }
-    },
-    /** The cost of a lock for the server, and the time that one lock takes. */
-    COST {
-        @Override
-        Plan plan() {
-            return Plan.COST;
-        }
-
-        @Override
-        List<Workload> workloads(Plan plan) {
-            return Stream.concat(Stream.of(plan.interleaved(), plan.firstLock()), plan.serverCosts().stream())
-                    .toList();
-        }
-    };
-
-    /** The plan for a run whose numbers count. */
-    abstract Plan plan();
-
-    abstract List<Workload> workloads(Plan plan);
+    List<Workload> workloads() {
+        return switch (this) {
+            case ALL -> List.of(Workload.values());
+            case BUSY -> List.of(Workload.BUSY, Workload.BUSY_CROWD, Workload.BUSY_ASYNC);
+            case CONTENDED -> List.of(Workload.CONTENDED);
+            case UNCONTENDED -> List.of(Workload.UNCONTENDED, Workload.UNCONTENDED_DELAYED);
+            case WAITING -> List.of(Workload.WAITING);
+            case RENEWAL -> List.of(Workload.RENEWAL);
+            case COST -> List.of(Workload.UNCONTENDED, Workload.WAITING, Workload.RENEWAL);
+        };
+    }
 
     @Override
     public String toString() {

@@ -2,119 +2,75 @@
 package io.polylock.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs every candidate briefly and checks that it excludes, so that the benchmark keeps working. */
+/** Runs every candidate and every workload briefly, so that the benchmark keeps working. */
 class BenchIT {
 
-    private static final Duration BRIEF = Duration.ofMillis(300);
-
     @ParameterizedTest
     @EnumSource
-    void everyCandidateExcludes(StoreType storeType) {
-        Results results = new Results();
-        ContendedWorkload contended = new ContendedWorkload(1, 4, BRIEF);
-        List<Candidate> candidates = Candidate.on(storeType);
-        List<ClientGroup> groups = new ArrayList<>();
-        try {
-            candidates.forEach(
-                    candidate -> groups.add(ClientGroup.start(candidate, storeType.open(Optional.empty()), 1)));
-            for (ClientGroup group : groups) {
-                assertThat(group.run(new UncontendedTask("tried", 3))).isPositive();
-                if (contended.supports(group.candidate())) {
-                    contended.measure(group, results); // fails if two threads held the lock at the same time
+    void everyCandidateLocksThroughTheProxyAndExcludes(StoreType type) throws Exception {
+        try (RunningStore store = type.open(Optional.empty());
+                DelayProxy proxy = new DelayProxy(Workload.DELAY)) {
+            String url = proxy.route(store.url(), type.defaultPort());
+            for (Candidate candidate : Candidate.on(type)) {
+                try (Client client = new Client(candidate)) {
+                    assertThat(Loads.busy(url, 2, Duration.ZERO).run(client))
+                            .as(candidate.name())
+                            .containsEntry(Metric.FAILURES, 0.0);
+                    if (candidate.waits()) {
+                        // fails if two threads hold the lock at the same time
+                        assertThat(Loads.contended(store.url(), 4, Duration.ofMillis(100))
+                                        .run(client))
+                                .containsKey(Metric.GRANTS);
+                    }
                 }
             }
-        } finally {
-            groups.forEach(ClientGroup::close);
         }
-        assertThat(candidates).filteredOn(contended::supports).isNotEmpty().allSatisfy(candidate -> assertThat(
-                        results.median(contended, candidate, Metric.HAND_OFFS))
-                .isPresent());
     }
 
     @ParameterizedTest
-    @EnumSource
-    void allCandidatesTakeTurns(StoreType storeType) {
-        Results results = new Results();
-        InterleavedWorkload interleaved = new InterleavedWorkload(3);
-        Candidate bare = Candidate.on(storeType).stream()
-                .filter(interleaved::supports)
-                .findFirst()
-                .orElseThrow();
-        try (ClientGroup group = ClientGroup.start(bare, storeType.open(Optional.empty()), 1)) {
-            interleaved.measure(group, results);
-        }
-        assertThat(Candidate.on(storeType)).allSatisfy(candidate -> assertThat(
-                        results.median(interleaved, candidate, Metric.FASTEST).orElseThrow())
-                .isPositive());
-    }
+    @CsvSource({"BARE_REDIS, 1", "BARE_POSTGRES, 2"})
+    void aStoreCountsOnlyTheScriptsOrStatementsOfItsClients(Candidate bare, long requests) throws Exception {
+        try (RunningStore store = bare.store().open(Optional.empty());
+                LockClient locks = bare.open(store.url())) {
+            locks.acquire("first").release();
+            ServerUsage before = store.usage();
 
-    @Tag("full")
-    @ParameterizedTest
-    @EnumSource
-    void everyStoreCountsItsCosts(StoreType storeType) {
-        Results results = new Results();
-        Plan plan = Plan.QUICK;
-        Candidate polylock = Candidate.on(storeType).stream()
-                .filter(each -> each.role() == Candidate.Role.POLYLOCK)
-                .findFirst()
-                .orElseThrow();
-        List<Workload> supported = plan.serverCosts().stream()
-                .filter(workload -> workload.supports(polylock))
-                .toList();
-        try (ClientGroup group = ClientGroup.start(polylock, storeType.open(Optional.empty()), 1)) {
-            supported.forEach(workload -> workload.measure(group, results));
-        }
-        assertThat(supported).allSatisfy(workload -> assertThat(results.median(workload, polylock, Metric.SERVER_CPU))
-                .isPresent());
-        assertThat(results.median(plan.lockCost(CostSize.NORMAL), polylock, Metric.COMMANDS)
-                        .orElseThrow())
-                .isGreaterThanOrEqualTo(2);
-    }
+            locks.acquire("counted").release();
 
-    /** An upsert and an update leave a dead row version each, and so do an insertion and a deletion together. */
-    @Tag("full")
-    @Test
-    void postgresCountsDeadRowVersions() {
-        Results results = new Results();
-        LockCostWorkload cost = Plan.QUICK.lockCost(CostSize.NORMAL);
-        for (Candidate candidate : List.of(Candidate.BARE_SQL, Candidate.MARKED_SQL)) {
-            try (ClientGroup group = ClientGroup.start(candidate, StoreType.POSTGRESQL.open(Optional.empty()), 1)) {
-                cost.measure(group, results);
-            }
+            assertThat(store.usage().since(before).requests()).isEqualTo(requests);
         }
-        assertThat(results.median(cost, Candidate.BARE_SQL, Metric.DEAD_ROWS).orElseThrow())
-                .isCloseTo(1, within(0.2));
-        assertThat(results.median(cost, Candidate.MARKED_SQL, Metric.DEAD_ROWS).orElseThrow())
-                .isCloseTo(2, within(0.2));
     }
 
     @Test
-    void jmhMeasuresTimesAndTheStoreCountsRequests() {
-        Results results = new Results();
-        UncontendedWorkload uncontendedWorkload = new UncontendedWorkload(1, 1, 1);
-        try (ClientGroup group = ClientGroup.start(Candidate.BARE_REDIS, StoreType.REDIS.open(Optional.empty()), 1)) {
-            uncontendedWorkload.measure(group, results);
+    void everyWorkloadRunsAlthoughAnotherCandidateFails() throws IOException {
+        StringWriter progress = new StringWriter();
+        try (RunningStore redis = RedisStore.start()) {
+            BenchmarkRun run = new BenchmarkRun(
+                    Plan.QUICK, WorkloadSet.ALL.workloads(), Optional.of(redis.url()), new PrintWriter(progress));
+
+            // the first candidate cannot use the URL of a Redis
+            Results results = run.run(List.of(Candidate.POLYLOCK_POSTGRES, Candidate.POLYLOCK_REDIS));
+
+            assertThat(results.failed(Workload.BUSY, Candidate.POLYLOCK_POSTGRES))
+                    .isTrue();
+            assertThat(results.rounds(Workload.BUSY, Candidate.POLYLOCK_REDIS, Metric.LOCKS))
+                    .hasSize(1);
+            assertThat(Workload.values())
+                    .as(progress.toString())
+                    .allMatch(workload -> results.candidates(workload).contains(Candidate.POLYLOCK_REDIS))
+                    .noneMatch(workload -> results.failed(workload, Candidate.POLYLOCK_REDIS));
         }
-        assertThat(results.median(uncontendedWorkload, Candidate.BARE_REDIS, Metric.P50)
-                        .orElseThrow())
-                .isPositive();
-        assertThat(results.median(uncontendedWorkload, Candidate.BARE_REDIS, Metric.REQUESTS_PER_CYCLE))
-                .hasValue(2);
-        assertThat(results.median(uncontendedWorkload, Candidate.BARE_REDIS, Metric.COMMANDS_PER_CYCLE))
-                .hasValue(4);
-        assertThat(results.median(uncontendedWorkload, Candidate.BARE_REDIS, Metric.BYTES)
-                        .orElseThrow())
-                .isPositive();
     }
 }

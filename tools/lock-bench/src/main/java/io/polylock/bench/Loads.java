@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.bench;
+
+import io.polylock.Lease;
+import io.polylock.bench.LockClient.HeldLock;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The tasks that acquire and release locks without a pause, and measure the calls. */
+final class Loads {
+
+    private static final Duration HOLD = Duration.ofMillis(1);
+    private static final AtomicLong NAMES =
+            new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 50));
+
+    private interface Call {
+        void run(long start) throws Exception;
+    }
+
+    private Loads() {}
+
+    /** Returns an unused name, also on a store that other candidates or runs have used. */
+    static String newName() {
+        return "orders/" + NAMES.incrementAndGet();
+    }
+
+    /** Each thread locks a new name each time. */
+    static Task busy(String url, int threads, Duration time) {
+        return client -> {
+            LockClient locks = client.locks(url);
+            Timings timings = new Timings();
+            return timings.throughput(repeat(client, threads, time, start -> {
+                try {
+                    locks.acquire(newName()).release();
+                    timings.succeeded(start);
+                } catch (RuntimeException e) {
+                    timings.failed(e);
+                }
+            }));
+        };
+    }
+
+    /** One thread keeps calls of Polylock in flight. Other threads release the locks, because a release blocks. */
+    static Task busyAsync(String url, int calls, Duration time) {
+        return client -> {
+            PolylockClient locks = (PolylockClient) client.locks(url);
+            Timings timings = new Timings();
+            Semaphore free = new Semaphore(calls);
+            long begin = System.nanoTime();
+            do {
+                free.acquire();
+                long start = System.nanoTime();
+                Future<?> unused = locks.acquireAsync(newName())
+                        .thenAcceptAsync(Lease::close, client.threads())
+                        .whenComplete((released, failure) -> {
+                            if (failure == null) {
+                                timings.succeeded(start);
+                            } else {
+                                timings.failed(failure);
+                            }
+                            free.release();
+                        });
+            } while (System.nanoTime() - begin < time.toNanos());
+            free.acquire(calls);
+            return timings.throughput(Duration.ofNanos(System.nanoTime() - begin));
+        };
+    }
+
+    /** One thread locks the same name each time. */
+    static Task uncontended(String url, Duration time) {
+        return client -> {
+            LockClient locks = client.locks(url);
+            String name = newName();
+            Timings timings = new Timings();
+            repeat(client, 1, time, start -> {
+                locks.acquire(name).release();
+                timings.succeeded(start);
+            });
+            return Map.of(Metric.P50, timings.millis(50) * 1e3);
+        };
+    }
+
+    /** All threads compete for one lock. Fails if the lock does not exclude. */
+    static Task contended(String url, int threads, Duration time) {
+        return client -> {
+            LockClient locks = client.locks(url);
+            String name = newName();
+            Timings waits = new Timings();
+            ExclusionCheck exclusion = new ExclusionCheck();
+            Duration elapsed = repeat(client, threads, time, start -> {
+                HeldLock lock = locks.acquire(name);
+                try {
+                    waits.succeeded(start);
+                    exclusion.enter(lock.token());
+                    Pause.of(HOLD);
+                    exclusion.leave();
+                } finally {
+                    lock.release();
+                }
+            });
+            return Map.of(
+                    Metric.GRANTS,
+                    waits.perSecond(elapsed),
+                    Metric.LONGEST_WAIT,
+                    waits.millis(100),
+                    Metric.MEDIAN_WAIT,
+                    waits.millis(50));
+        };
+    }
+
+    /** Repeats a call on each thread. Returns the time from their common start to the end of the last call. */
+    private static Duration repeat(Client client, int threads, Duration time, Call call) throws Exception {
+        CompletableFuture<Long> begin = new CompletableFuture<>();
+        AtomicInteger missing = new AtomicInteger(threads);
+        Callable<Long> caller = () -> {
+            if (missing.decrementAndGet() == 0) {
+                begin.complete(System.nanoTime());
+            }
+            long began = begin.get();
+            do {
+                call.run(System.nanoTime());
+            } while (System.nanoTime() - began < time.toNanos());
+            return System.nanoTime() - began;
+        };
+        long elapsed = 0;
+        for (Future<Long> each : client.threads().invokeAll(Collections.nCopies(threads, caller))) {
+            elapsed = Math.max(elapsed, each.get());
+        }
+        return Duration.ofNanos(elapsed);
+    }
+}
