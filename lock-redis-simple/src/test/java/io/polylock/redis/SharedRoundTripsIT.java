@@ -181,6 +181,19 @@ class SharedRoundTripsIT {
         assertThat(outcome(queued.get(0))).isEqualTo(Outcome.NOT_APPLIED);
     }
 
+    /** A quorum sends to one node after the other, so a node that hangs must not block the sending. */
+    @Test
+    void aReleaseIsQueuedIfAcquireRequestsUseTheRestOfThePool() {
+        Pending<Acquisition> occupier = occupy();
+        Pending<Ownership> unread = requests.release(fresh("unread").withAnswerWithin(LONG));
+
+        Pending<Ownership> queued = requests.release(fresh("occupier").withAnswerWithin(LONG));
+
+        answer(occupier);
+        assertThat(queued.answer(LONG)).contains(Ownership.OTHER_OWNER);
+        assertThat(unread.answer(LONG)).contains(Ownership.ABSENT);
+    }
+
     @Test
     void noGrantOfABatchCountsWithoutItsReplicas() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();

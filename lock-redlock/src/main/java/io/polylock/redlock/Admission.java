@@ -16,6 +16,7 @@ import java.util.function.Function;
  */
 final class Admission {
 
+    /** Enough to fill the batches of the nodes, and few enough for two cores to serve within the node deadline. */
     private static final int MOST_UNDER_WAY = 48;
 
     private final Semaphore permits = new Semaphore(MOST_UNDER_WAY, true);

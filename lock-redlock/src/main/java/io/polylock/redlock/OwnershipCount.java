@@ -9,6 +9,7 @@ import io.polylock.spi.SplitPhase;
 import io.polylock.spi.SplitPhase.Pending;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The renewal or release of one lease on all nodes, and the count of their answers. The lease is held if a majority still held
@@ -28,6 +29,7 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
     private final NodeFailures failures = new NodeFailures();
     private final List<QuorumNode> unknown = new ArrayList<>();
     private final List<QuorumNode> holding = new ArrayList<>();
+    private final List<QuorumNode> pending = new ArrayList<>();
     private int absent;
     private int others;
 
@@ -55,8 +57,21 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
     @Override
     public void failed(QuorumNode node, LockBackendException failure) {
         failures.add(node, failure);
-        if (failure.outcome() != Outcome.REFUSED) {
+        if (failure.outcome() != Outcome.REFUSED && !pending.contains(node)) {
             unknown.add(node);
+        }
+    }
+
+    @Override
+    public void pending(QuorumNode node) {
+        pending.add(node);
+    }
+
+    /** A release that is only late is not repeated, because that would double the load of a slow node. */
+    @Override
+    public void answeredLate(QuorumNode node, Optional<Ownership> answer) {
+        if (operation == Operation.RELEASE && answer.isEmpty()) {
+            node.releaseInBackground(request);
         }
     }
 

@@ -43,6 +43,8 @@ class AdmissionTest {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (RedlockBackend quorum = RedlockBackend.of(List.of(node), RedlockOptions.DEFAULTS.withNodeDeadline(LONG))) {
             quorum.initialise(LONG);
+            quorum.release(fresh("warm-up")
+                    .withAnswerWithin(LONG)); // a node that has answered is asked on the thread of the caller
             List<Future<Acquisition>> admitted = IntStream.range(0, 48)
                     .mapToObj(i ->
                             threads.submit(() -> quorum.tryAcquire(fresh("" + i).withAnswerWithin(LONG))))

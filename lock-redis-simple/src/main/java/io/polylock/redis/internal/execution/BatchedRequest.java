@@ -123,7 +123,7 @@ final class BatchedRequest {
                 boolean unused = done.await(end.remainingNanos(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 withdraw(RedisErrors.interrupted(place.get(), e));
-                interrupted = Thread.interrupted();
+                interrupted = Thread.interrupted(); // the line above has set the flag, which would end the next wait
             }
         }
         if (interrupted) {

@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
@@ -62,9 +63,10 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
+        AtomicInteger free = new AtomicInteger(limit);
         this.acquireQueue =
-                new RequestQueue(AcquireLimiter.unreserved(limit), senderThreads, this::runBatch, pool::place);
-        this.holderQueue = new RequestQueue(limit, senderThreads, this::runBatch, pool::place);
+                new RequestQueue(AcquireLimiter.unreserved(limit), free, senderThreads, this::runBatch, pool::place);
+        this.holderQueue = new RequestQueue(limit, free, senderThreads, this::runBatch, pool::place);
         this.replicas = replicas;
     }
 

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -30,6 +31,7 @@ final class RequestQueue {
     private static final int CAPACITY = 16_384;
 
     private final int connections;
+    private final AtomicInteger freeInPool;
     private final Executor senderThreads;
     private final Consumer<List<BatchedRequest>> runBatch;
     private final Supplier<String> place;
@@ -44,10 +46,16 @@ final class RequestQueue {
      * Starts no thread yet.
      *
      * @param connections the most connections that the requests of this queue use at a time
+     * @param freeInPool counts the unused connections for all queues of the pool; negative while senders wait for one
      */
     RequestQueue(
-            int connections, Executor senderThreads, Consumer<List<BatchedRequest>> runBatch, Supplier<String> place) {
+            int connections,
+            AtomicInteger freeInPool,
+            Executor senderThreads,
+            Consumer<List<BatchedRequest>> runBatch,
+            Supplier<String> place) {
         this.connections = connections;
+        this.freeInPool = freeInPool;
         this.senderThreads = senderThreads;
         this.runBatch = runBatch;
         this.place = place;
@@ -55,7 +63,9 @@ final class RequestQueue {
 
     /** Returns true if the caller may use a connection itself. It must then call {@link #leave}. */
     synchronized boolean tryEnter() {
-        if (onCallerThreads + Math.max(senders, waiting.size() + inBatches) >= connections) {
+        // a sender that has not yet taken its batch will need a connection too
+        int underWay = onCallerThreads + Math.max(senders, waiting.size() + inBatches);
+        if (underWay >= connections || freeInPool.getAndUpdate(free -> free > 0 ? free - 1 : free) <= 0) {
             return false;
         }
         onCallerThreads++;
@@ -63,6 +73,7 @@ final class RequestQueue {
     }
 
     void leave() {
+        freeInPool.incrementAndGet();
         synchronized (this) {
             onCallerThreads--;
         }
@@ -116,9 +127,11 @@ final class RequestQueue {
     }
 
     private void send(List<BatchedRequest> batch) {
+        freeInPool.decrementAndGet();
         try {
             runBatch.accept(batch);
         } finally {
+            freeInPool.incrementAndGet();
             synchronized (this) {
                 inBatches -= batch.size();
             }
