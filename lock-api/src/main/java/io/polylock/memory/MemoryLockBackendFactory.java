@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
@@ -9,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Opens {@code memory:name} URLs. Thread-safe. */
+/** Opens {@code memory:name} URLs. The option {@code retention}, in ms, calls {@link MemoryStore#setRetention}. Thread-safe. */
 public final class MemoryLockBackendFactory implements LockBackendFactory {
 
     private static final Map<String, SharedStore> STORES = new HashMap<>();
@@ -29,13 +30,17 @@ public final class MemoryLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
-        url.requireOptions(Set.of());
+        url.requireOptions(Set.of(Retention.OPTION));
+        Retention retention = Retention.of(url.options());
         String name = url.path();
         if (name.isBlank() || !url.hosts().isEmpty()) {
             throw new IllegalArgumentException("a memory URL must be memory:name");
         }
         synchronized (STORES) {
             SharedStore shared = STORES.computeIfAbsent(name, absent -> new SharedStore());
+            if (url.options().containsKey(Retention.OPTION)) {
+                shared.store.setRetention(retention.duration());
+            }
             shared.clients++;
             return MemoryLockBackend.shared(shared.store, () -> release(name, shared));
         }

@@ -38,7 +38,7 @@ final class MemoryRecords {
     private final LockClock clock;
     private final long epochAtStart;
     private final long nanosAtStart;
-    private final long retentionMicros;
+    private long retentionMicros;
     private final NavigableMap<String, Lock> locks = new TreeMap<>();
     private final Map<String, Counter> counters = new TreeMap<>();
     private Optional<Incarnation> incarnation = Optional.empty();
@@ -63,6 +63,10 @@ final class MemoryRecords {
         this.retentionMicros = micros(retention);
     }
 
+    synchronized void setRetention(Duration retention) {
+        retentionMicros = micros(retention);
+    }
+
     synchronized Acquisition acquire(LockRequest request) {
         Optional<Lock> held = held(request.name().value());
         if (held.isPresent() && !held.get().owner.equals(request.owner())) {
@@ -84,7 +88,7 @@ final class MemoryRecords {
     synchronized Ownership release(LockRequest request) {
         Ownership ownership = ownership(request);
         if (ownership == Ownership.HELD) {
-            locks.remove(request.name().value());
+            endLease(request.name().value());
         }
         return ownership;
     }
@@ -165,7 +169,7 @@ final class MemoryRecords {
     synchronized Optional<Holder> revoke(String name, String ownerHint) {
         Optional<Holder> holder =
                 inspect(name).filter(found -> found.ownerHint().startsWith(ownerHint));
-        holder.ifPresent(found -> locks.remove(name));
+        holder.ifPresent(found -> endLease(name));
         return holder;
     }
 
@@ -230,6 +234,17 @@ final class MemoryRecords {
         long expires = Math.max(
                 nowMicros() + request.ttlMicros(), own.map(Lock::expiresMicros).orElse(0L));
         locks.put(request.name().value(), new Lock(request.owner(), request.label(), expires));
+    }
+
+    /** Removes a lock. The retention of its token counts from now, if that saves more than a sixth of it, as in Redis. */
+    private void endLease(String name) {
+        locks.remove(name);
+        counter(name).ifPresent(counter -> {
+            long keepUntil = Math.max(nowMicros(), counter.token) + retentionMicros;
+            if (counter.keepUntilMicros - keepUntil > retentionMicros / 6) {
+                counters.put(name, new Counter(counter.token, keepUntil));
+            }
+        });
     }
 
     private void remember(String name, long token) {

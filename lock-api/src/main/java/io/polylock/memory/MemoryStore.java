@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Objects;
@@ -37,7 +38,17 @@ public final class MemoryStore {
      * @param clock the clock that the store uses
      */
     public static MemoryStore on(LockClock clock) {
-        return new MemoryStore(Objects.requireNonNull(clock, "clock"), Duration.ofHours(1));
+        return new MemoryStore(Objects.requireNonNull(clock, "clock"), Retention.DEFAULT.duration());
+    }
+
+    /**
+     * Changes the time for which the last fencing token of a lock is kept, for later leases of all clients.
+     *
+     * @param retention 1 second to 30 days; 1 hour by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public void setRetention(Duration retention) {
+        records.setRetention(new Retention(retention).duration());
     }
 
     /** Changes the state of the simulated network. */

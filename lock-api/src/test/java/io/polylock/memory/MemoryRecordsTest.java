@@ -392,8 +392,8 @@ class MemoryRecordsTest {
     @Test
     void revokeKeepsTheLastToken() {
         long token = granted(request);
-        assertThat(records.revoke("a").orElseThrow().label()).contains("label");
-        assertThat(records.revoke("a")).isEmpty();
+        assertThat(records.revoke("a", "").orElseThrow().label()).contains("label");
+        assertThat(records.revoke("a", "")).isEmpty();
         assertThat(records.renew(request)).isEqualTo(Ownership.ABSENT);
         assertThat(granted(otherRequest)).isEqualTo(token + 1);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
@@ -56,6 +57,7 @@ record RedisBackendBuilder(
         DeploymentMode deployment,
         Access access,
         RedisOptions options,
+        Retention retention,
         String name,
         Optional<SignalSubscriber.Factory> subscribers) {
 
@@ -106,6 +108,7 @@ record RedisBackendBuilder(
                 url.deployment(),
                 Access.OWN_CONNECTIONS,
                 url.options(),
+                url.retention(),
                 name,
                 Optional.of(SubscriberConnection.factory(new PooledSubscriberTransport(subscriberPool))));
     }
@@ -123,6 +126,7 @@ record RedisBackendBuilder(
                 url.deployment(),
                 Access.OWN_CONNECTIONS,
                 url.options(),
+                url.retention(),
                 name,
                 Optional.of(ClusterSignalSubscriber.factory(
                         topology, address -> new DirectConnectionPool(address, subscriberSettings))));
@@ -141,6 +145,7 @@ record RedisBackendBuilder(
                 deploymentOf(client),
                 pool.isPresent() ? Access.CLIENT_POOL : Access.CLIENT,
                 options,
+                Retention.DEFAULT,
                 name,
                 Optional.empty());
     }
@@ -154,11 +159,21 @@ record RedisBackendBuilder(
                 .<SubscriberTransport>map(pool -> new PooledSubscriberTransport(new JedisConnectionPool(pool)))
                 .orElseGet(() -> new JedisSubscriberTransport(subscriberClient));
         return new RedisBackendBuilder(
-                executor, deployment, access, options, name, Optional.of(SubscriberConnection.factory(transport)));
+                executor,
+                deployment,
+                access,
+                options,
+                retention,
+                name,
+                Optional.of(SubscriberConnection.factory(transport)));
+    }
+
+    RedisBackendBuilder withRetention(Retention newRetention) {
+        return new RedisBackendBuilder(executor, deployment, access, options, newRetention, name, subscribers);
     }
 
     RedisLockBackend build() {
-        RedisKeys keys = new RedisKeys(options.prefix());
+        RedisKeys keys = new RedisKeys(options.prefix(), retention);
         ClosableScriptExecutor closable = new ClosableScriptExecutor(executor, name);
         Optional<RedisReleaseSignals> signals =
                 subscribers.map(factory -> new RedisReleaseSignals(keys, closable, factory));

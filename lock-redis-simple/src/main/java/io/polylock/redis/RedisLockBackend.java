@@ -2,6 +2,7 @@
 package io.polylock.redis;
 
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.Retention;
 import io.polylock.redis.internal.connection.JedisVersion;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.script.QueuePosition;
@@ -17,6 +18,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ResendingClient;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -108,6 +110,18 @@ public final class RedisLockBackend implements LockBackend {
     public RedisLockBackend withSignals(UnifiedJedis listener) {
         Objects.requireNonNull(listener, "listener");
         return builder.withSignals(listener).build();
+    }
+
+    /**
+     * Returns the same backend with another retention: the time for which the last fencing token of a lock is kept after its
+     * last lease. A shorter one saves memory, but tokens then tolerate only a smaller backward step of the server's clock. Call
+     * this before the first request, and use and close the returned backend instead of this one.
+     *
+     * @param retention 1 second to 30 days; 1 hour by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public RedisLockBackend withRetention(Duration retention) {
+        return builder.withRetention(new Retention(retention)).build();
     }
 
     @Override

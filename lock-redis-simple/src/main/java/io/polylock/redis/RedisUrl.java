@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
@@ -23,7 +24,7 @@ final class RedisUrl {
     private static final int LARGEST_POOL = 1_024;
     private static final int LARGEST_DATABASE = 65_535;
     private static final Set<String> OPTIONS =
-            Set.of("prefix", "pool", "clientName", "connectTimeout", "replicas", "replicasWithin");
+            Set.of("prefix", "pool", "clientName", "connectTimeout", "replicas", "replicasWithin", Retention.OPTION);
     private static final int LONGEST_CONNECT_MILLIS = 600_000;
     private static final Set<String> ENCRYPTED = Set.of("rediss", "valkeys");
     private static final Set<String> TLS_OPTIONS =
@@ -35,6 +36,7 @@ final class RedisUrl {
     private final List<BackendUrl.Host> hosts;
     private final String service;
     private final RedisOptions options;
+    private final Retention retention;
     private final ConnectionSettings settings;
 
     private RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets) {
@@ -54,6 +56,7 @@ final class RedisUrl {
         this.hosts = readHosts();
         this.service = readService();
         this.options = readOptions();
+        this.retention = Retention.of(url.options());
         int pool = option("pool")
                 .map(text -> number("option 'pool'", text, 1, LARGEST_POOL))
                 .orElse(DEFAULT_POOL);
@@ -107,6 +110,10 @@ final class RedisUrl {
 
     RedisOptions options() {
         return options;
+    }
+
+    Retention retention() {
+        return retention;
     }
 
     private String form() {

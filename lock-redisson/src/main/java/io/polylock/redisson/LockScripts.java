@@ -193,8 +193,8 @@ final class LockScripts {
     /**
      * ARGV: 1 owner, 2 TTL in ms, 3 retention in ms, 4 whether to count replicas. Returns 1 if the lease is renewed, 0 if there
      * is no lock, -1 if it has another owner, and -3 if an RReadWriteLock has taken it too. Never shortens the expiry of a key.
-     * Extends the companion by up to ten minutes more than needed, so that most renewals write only the lock. If replicas are
-     * counted, the 1 is in a list with their number.
+     * Extends the companion by a sixth of the retention more than needed, at most ten minutes, so that most renewals write only
+     * the lock. If replicas are counted, the 1 is in a list with their number.
      */
     static final Script RENEW = Script.of(
             LOCK,
@@ -209,7 +209,7 @@ final class LockScripts {
             local keep = ARGV[2] + ARGV[3]
             local companion_ttl = redis.call('pttl', KEYS[2])
             if companion_ttl >= 0 and companion_ttl < keep then
-              redis.call('pexpire', KEYS[2], text(keep + 600000))
+              redis.call('pexpire', KEYS[2], text(keep + math.min(ARGV[3] / 6, 600000)))
             end
             local left = redis.call('pttl', KEYS[1])
             if left < tonumber(ARGV[2]) or replicas then -- a replica acknowledges only what was written
@@ -228,15 +228,15 @@ final class LockScripts {
 
     /**
      * A function for a lease that has ended early. It lets the companion expire when the retention has passed, counted from now
-     * or from the time that its token stands for, whichever is later. It tolerates 15 minutes more, so that the release of a
-     * short lease writes only the lock. To be called with {@code pcall}: the lock is free already, so an error must not fail the
-     * script.
+     * or from the time that its token stands for, whichever is later. It tolerates a quarter of the retention more, at most 15
+     * minutes, so that the release of a short lease writes only the lock. To be called with {@code pcall}: the lock is free
+     * already, so an error must not fail the script.
      */
     private static final String SHORTEN_COMPANION =
             """
             local function shorten_companion(retention)
               local left = redis.call('pttl', KEYS[2])
-              local token = left > retention + 900000 and string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
+              local token = left > retention + math.min(retention / 4, 900000) and string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
               if token then
                 local time = redis.call('time')
                 local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention

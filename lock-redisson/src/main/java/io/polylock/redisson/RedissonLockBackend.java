@@ -2,6 +2,7 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
@@ -12,6 +13,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -42,6 +44,7 @@ import org.redisson.api.RedissonClient;
  */
 public final class RedissonLockBackend implements LockBackend {
 
+    private final RedissonClient client;
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
     private final EvictionCheck evictionCheck;
@@ -54,14 +57,15 @@ public final class RedissonLockBackend implements LockBackend {
     private final AtomicBoolean warnedOfMissingSignals = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private RedissonLockBackend(RedissonClient client, String name, Runnable closeClient) {
+    private RedissonLockBackend(RedissonClient client, String name, Retention retention, Runnable closeClient) {
         RedissonInternals internals = RedissonInternals.of(client);
+        this.client = client;
         this.name = name;
         this.closeClient = closeClient;
         this.executor = new ScriptExecutor(client, internals, name);
         this.acknowledgement = new ReplicaAcknowledgement(internals, executor);
         this.evictionCheck = new EvictionCheck(internals, name);
-        this.calls = new ScriptCalls(internals);
+        this.calls = new ScriptCalls(internals, retention);
         this.parser = new ReplyParser(name);
         this.signals = new RedissonReleaseSignals(internals, calls, executor);
         features.add(new FencingAndHandover());
@@ -87,17 +91,29 @@ public final class RedissonLockBackend implements LockBackend {
     public static RedissonLockBackend of(RedissonClient client) {
         Objects.requireNonNull(client, "client");
         RedissonVersion.require(RedissonClient.class.getClassLoader());
-        return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", () -> {});
+        return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", Retention.DEFAULT, () -> {});
     }
 
     /** Creates a backend that shuts the client down when it is closed. */
-    static RedissonLockBackend owning(OwnedRedissonClient client, String name) {
+    static RedissonLockBackend owning(OwnedRedissonClient client, String name, Retention retention) {
         try {
-            return new RedissonLockBackend(client.client(), name, client::close);
+            return new RedissonLockBackend(client.client(), name, retention, client::close);
         } catch (IllegalArgumentException e) {
             client.close();
             throw e;
         }
+    }
+
+    /**
+     * Returns the same backend with another retention: the time for which the last fencing token of a lock is kept after its
+     * last lease. A shorter one saves memory, but tokens then tolerate only a smaller backward step of the server's clock. Call
+     * this before the first request, and use and close the returned backend instead of this one.
+     *
+     * @param retention 1 second to 30 days; 1 hour by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public RedissonLockBackend withRetention(Duration retention) {
+        return new RedissonLockBackend(client, name, new Retention(retention), this::close);
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
@@ -13,13 +14,13 @@ import java.util.Set;
  *   <li>{@code redisson://[[user]:password@]host[:port][/database][?options]} for one server, and {@code redissons://…} for one
  *       with TLS.
  *   <li>{@code redisson:file.yaml} for every topology. The file is one that {@code Config.fromYAML} of Redisson reads, and
- *       contains all settings.
+ *       contains all settings of the client.
  * </ul>
  *
  * <p>Options: {@code pool} is the maximum number of connections (16), {@code clientName} is their name in the server's list of
  * clients, and {@code connectTimeout} is the maximum time for making a connection in ms (2000). With TLS also
  * {@code trustStore} and {@code keyStore}, which are PKCS12 or JKS files, {@code trustStorePassword} and
- * {@code keyStorePassword}. Thread-safe.
+ * {@code keyStorePassword}. Both forms have {@code retention} in ms; see {@link RedissonLockBackend#withRetention}. Thread-safe.
  */
 public final class RedissonLockBackendFactory implements LockBackendFactory {
 
@@ -35,6 +36,8 @@ public final class RedissonLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         RedissonVersion.require(RedissonLockBackendFactory.class.getClassLoader());
         RedissonUrl parsed = RedissonUrl.parse(url);
-        return RedissonLockBackend.owning(new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords());
+        Retention retention = Retention.of(url.options());
+        return RedissonLockBackend.owning(
+                new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords(), retention);
     }
 }

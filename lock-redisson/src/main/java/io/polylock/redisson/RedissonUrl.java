@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import java.io.File;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class RedissonUrl {
 
     private static final Duration TIMER_TICK = Duration.ofMillis(20);
     private static final int NETTY_THREADS = 2;
-    private static final Set<String> OPTIONS = Set.of("pool", "clientName", "connectTimeout");
+    private static final Set<String> OPTIONS = Set.of("pool", "clientName", "connectTimeout", Retention.OPTION);
     private static final Set<String> TLS_OPTIONS =
             Set.of("trustStore", "trustStorePassword", "keyStore", "keyStorePassword");
 
@@ -94,7 +95,7 @@ final class RedissonUrl {
             throw new IllegalArgumentException("a " + url.scheme() + " URL must be " + url.scheme()
                     + "://host:port/database" + (hasTls() ? "" : " or redisson:file.yaml"));
         }
-        url.requireOptions(Set.of());
+        url.requireOptions(Set.of(Retention.OPTION));
         File file = new File(url.path());
         if (!file.isFile()) {
             throw new IllegalArgumentException("a redisson URL must name a file of Redisson's configuration, and there"

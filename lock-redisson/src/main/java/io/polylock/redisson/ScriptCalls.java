@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Builds the {@link ScriptCall} of each operation: its keys and its arguments, with durations in milliseconds. */
 final class ScriptCalls {
 
-    private static final String RETENTION_MILLIS =
-            Long.toString(Duration.ofHours(1).toMillis());
-
     private final RedissonInternals internals;
     private final String countReplicas;
+    private final String retentionMillis;
 
-    ScriptCalls(RedissonInternals internals) {
+    ScriptCalls(RedissonInternals internals, Retention retention) {
+        this.retentionMillis = retention.millisText();
         this.internals = internals;
         this.countReplicas = internals.checksReplicas() ? "1" : "0";
     }
@@ -36,7 +35,7 @@ final class ScriptCalls {
         return call(
                 LockScripts.RENEW,
                 request.name(),
-                List.of(ownerField(request.owner()), ttlMillis(request), RETENTION_MILLIS, countReplicas));
+                List.of(ownerField(request.owner()), ttlMillis(request), retentionMillis, countReplicas));
     }
 
     ScriptCall release(LockRequest request) {
@@ -44,7 +43,7 @@ final class ScriptCalls {
         return call(
                 LockScripts.RELEASE,
                 key,
-                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS));
+                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), retentionMillis));
     }
 
     ScriptCall inspect(LockName name) {
@@ -60,7 +59,7 @@ final class ScriptCalls {
         return call(
                 LockScripts.REVOKE,
                 key,
-                List.of(publishCommand(key), RedissonKeys.channel(key), RETENTION_MILLIS, ownerHint));
+                List.of(publishCommand(key), RedissonKeys.channel(key), retentionMillis, ownerHint));
     }
 
     ScriptCall checkChannel(LockName name) {
@@ -110,7 +109,7 @@ final class ScriptCalls {
 
     private List<String> grantArguments(LockRequest request) {
         return List.of(
-                ownerField(request.owner()), ttlMillis(request), request.label(), RETENTION_MILLIS, countReplicas);
+                ownerField(request.owner()), ttlMillis(request), request.label(), retentionMillis, countReplicas);
     }
 
     private static String ttlMillis(LockRequest request) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.LockBackend;
@@ -43,7 +44,8 @@ class RedissonClusterTckIT extends LockBackendTck {
     @Override
     protected LockBackend createBackend() {
         try {
-            return RedissonLockBackend.owning(new OwnedRedissonClient(Config.fromYAML(file.toFile())), url);
+            return RedissonLockBackend.owning(
+                    new OwnedRedissonClient(Config.fromYAML(file.toFile())), url, Retention.DEFAULT);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -31,7 +31,7 @@ final class LockStoreConfiguration {
         LockStore polylockRedissonStore(ObjectProvider<RedissonClient> client, PolylockProperties properties) {
             return new LockStore("the RedissonClient with lock-redisson", RedissonClient.class, () -> {
                 properties.requireNoKeyPrefix("lock-redisson");
-                return RedissonLockBackend.of(client.getObject());
+                return RedissonLockBackend.of(client.getObject()).withRetention(properties.retention());
             });
         }
     }

@@ -26,6 +26,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param createTable Whether a missing table is created at the start.
  * @param poolSize Maximum size of the pool that the locks get with the settings of the DataSource.
  * @param sharePool Whether the locks use the DataSource itself, where they compete with transactions for connections.
+ * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
  */
 @ConfigurationProperties("polylock")
 record PolylockProperties(
@@ -39,10 +40,12 @@ record PolylockProperties(
         @DefaultValue(DEFAULT_TABLE) String table,
         @DefaultValue("false") boolean createTable,
         @DefaultValue("4") int poolSize,
-        @DefaultValue("false") boolean sharePool) {
+        @DefaultValue("false") boolean sharePool,
+        @DefaultValue("1h") Duration retention) {
 
     private static final String DEFAULT_PREFIX = "lock:";
     private static final String DEFAULT_TABLE = "public.polylock";
+    private static final Duration DEFAULT_RETENTION = Duration.ofHours(1);
 
     /** Does not show the URL, which may contain a password. */
     @Override
@@ -56,18 +59,35 @@ record PolylockProperties(
                 label.isBlank() ? defaults.label() : label, answerWithin, closeGrace, defaults.clock(), listeners);
     }
 
-    /** Adds the table or the key prefix to a URL. A default is left out, so that the URL may have the option itself. */
+    /** Adds the properties of the store to a URL. A default is left out, so that the URL may have the option itself. */
     BackendUrl applyTo(String storeUrl) {
+        return BackendUrl.parse(withRetention(withTableOrPrefix(storeUrl)));
+    }
+
+    private String withRetention(String storeUrl) {
+        if (retention.equals(DEFAULT_RETENTION)) {
+            return storeUrl;
+        }
+        BackendUrl parsed = BackendUrl.parse(storeUrl);
+        if (parsed.scheme().startsWith("redlock") && parsed.hosts().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "polylock.retention has no effect with a list of URLs: set the option in the URL of each node");
+        }
+        String option = parsed.scheme().equals("jdbc") ? "polylock.retention" : "retention";
+        return withOption(storeUrl, option, Long.toString(retention.toMillis()));
+    }
+
+    private String withTableOrPrefix(String storeUrl) {
         BackendUrl parsed = BackendUrl.parse(storeUrl);
         return switch (parsed.scheme()) {
-            case "memory" -> parsed;
-            case "jdbc" -> table.equals(DEFAULT_TABLE) ? parsed : withOption(storeUrl, "polylock.table", table);
+            case "memory" -> storeUrl;
+            case "jdbc" -> table.equals(DEFAULT_TABLE) ? storeUrl : withOption(storeUrl, "polylock.table", table);
             default -> {
                 if (parsed.hosts().isEmpty()) {
                     // In a list of URLs, the option would reach only the last node of the quorum.
                     requireNoKeyPrefix("a URL of this form");
                 }
-                yield keyPrefix.equals(DEFAULT_PREFIX) ? parsed : withOption(storeUrl, "prefix", keyPrefix);
+                yield keyPrefix.equals(DEFAULT_PREFIX) ? storeUrl : withOption(storeUrl, "prefix", keyPrefix);
             }
         };
     }
@@ -79,8 +99,8 @@ record PolylockProperties(
         }
     }
 
-    private static BackendUrl withOption(String url, String name, String value) {
-        return BackendUrl.parse(url.strip() + (url.contains("?") ? "&" : "?") + name + "=" + encoded(value));
+    private static String withOption(String url, String name, String value) {
+        return url.strip() + (url.contains("?") ? "&" : "?") + name + "=" + encoded(value);
     }
 
     static String encoded(String text) {

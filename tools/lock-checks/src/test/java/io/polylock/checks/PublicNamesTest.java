@@ -34,8 +34,8 @@ class PublicNamesTest {
 
     private static final TestCertificates CERTIFICATES = TestCertificates.create();
     private static final String REDIS =
-            "prefix=p:&pool=2&clientName=c&connectTimeout=100&replicas=1&replicasWithin=100";
-    private static final String REDISSON = "pool=2&clientName=c&connectTimeout=100";
+            "prefix=p:&pool=2&clientName=c&connectTimeout=100&replicas=1&replicasWithin=100&retention=1000";
+    private static final String REDISSON = "pool=2&clientName=c&connectTimeout=100&retention=1000";
     private static final String SENTINEL = "&sentinelUser=u&sentinelPassword=p";
     private static final String QUORUM = "&tokens=unfenced&nodeDeadline=100&maxTtl=60000&maxSkew=50";
     private static final String JDBC =
@@ -88,7 +88,7 @@ class PublicNamesTest {
             delimiter = '|',
             textBlock =
                     """
-            memory                            | name
+            memory                            | name?retention=1000
             redis valkey                      | //u:p@127.0.0.1:1/3?{redis}
             rediss valkeys                    | //u:p@127.0.0.1:1/3?{redis}{tls}
             redis+cluster valkey+cluster      | //u:p@127.0.0.1:1,127.0.0.1:2?{redis}
@@ -97,10 +97,10 @@ class PublicNamesTest {
             rediss+sentinel valkeys+sentinel  | //u:p@127.0.0.1:1,127.0.0.1:2/service/3?{redis}{sentinel}{tls}
             redisson                          | //u:p@127.0.0.1:1/3?{redisson}
             redissons                         | //u:p@127.0.0.1:1/3?{redisson}{tls}
-            redisson                          | {directory}/redisson.yaml
+            redisson                          | {directory}/redisson.yaml?retention=1000
             redlock                           | //u:p@127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/3?{redis}{quorum}
             redlocks                          | //u:p@127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/3?{redis}{quorum}{tls}
-            redlock                           | memory:a;memory:b;memory:c;tokens=fenced;nodeDeadline=100;maxTtl=60000;maxSkew=50
+            redlock                           | memory:a?retention=1000;memory:b;memory:c;tokens=fenced;nodeDeadline=100;maxTtl=60000;maxSkew=50
             jdbc                              | postgresql://127.0.0.1:1/shop?{jdbc}
             """)
     void everyUrlIsUnderstoodWithAllItsOptions(String schemes, String rest, @TempDir Path directory)

@@ -2,15 +2,14 @@
 package io.polylock.redis.internal.script;
 
 /**
- * The Lua text of all scripts. Each script is one request, and checks everything before its first write, so that an error leaves
+ * The Lua text of the lock scripts. Each script is one request, and checks everything before its first write, so that an error leaves
  * nothing half done. Replies contain large numbers as text, because Redis truncates the doubles of Lua. A script defines few
  * functions, and some only where it needs them, because Redis creates them again in each run. A computed TTL is passed as text,
  * because Redis 7.2.4 writes a round number with an exponent and then refuses it.
  *
  * <p><b>Companion key.</b> The string {@code token owner label}: the fencing token of the last grant, the first eight digits of its
- * owner token, and its label. It expires one hour (3,600,000 ms) after the lease, or after the server's clock has reached the
- * token, whichever is later. A renewal extends it by up to ten minutes more, so that most renewals write only the lock. A lease
- * that ends more than ten minutes early shortens it.
+ * owner token, and its label. It outlasts the lease, and the time that the token stands for, by the retention. A renewal adds a
+ * slack, so that most renewals write only the lock. A lease that ends early by more than the slack shortens it.
  *
  * <p><b>Waiting list.</b> The channels of the backends that wait for the lock. It is changed last and by {@code pcall}, because a
  * missing permission or a foreign value at its key must not change the reply about the lock. It expires with the lock, but not
@@ -65,12 +64,15 @@ public final class LockScripts {
             end
             """;
 
-    /** The time in ms for which the companion key outlasts the lease. */
-    private static final String RETENTION = "local retention = 3600000\n";
+    /** Takes the retention in ms from the end of ARGV. It follows the arguments that the comment of a script lists. */
+    private static final String RETENTION = "local retention = tonumber(table.remove(ARGV))";
+
+    /** The slack in ms: a sixth of the retention, and at most ten minutes. */
+    private static final String SLACK = "local slack = math.min(retention / 6, 600000)\n";
 
     /** Writes the companion key. Needs the token as text in {@code token_text}. */
-    private static final String WRITE_COMPANION = RETENTION
-            + """
+    private static final String WRITE_COMPANION =
+            """
             local companion_ttl = math.max(left, math.ceil((token - now) / 1000)) + retention
             redis.call('set', KEYS[2], token_text .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', string.format('%.0f', companion_ttl))
             """;
@@ -153,6 +155,7 @@ public final class LockScripts {
      * Returns the fencing token as text, or the remaining TTL of the holder in ms as a number.
      */
     public static final Script ACQUIRE = Script.of(
+                    RETENTION,
                     READ,
                     ADD_TO_WAITING_LIST,
                     """
@@ -178,6 +181,7 @@ public final class LockScripts {
      * Returns the same as ACQUIRE, and -1 also if the lock is free.
      */
     public static final Script HAND_OVER = Script.of(
+                    RETENTION,
                     READ,
                     """
             local held = read(KEYS[1], '')
@@ -223,6 +227,7 @@ public final class LockScripts {
      * remaining TTL of the holder in ms.
      */
     public static final Script JOIN = Script.of(
+            RETENTION,
             READ,
             ADD_TO_WAITING_LIST,
             MEMORY,
@@ -280,6 +285,7 @@ public final class LockScripts {
      * Returns 1 confirmed, 0 not the owner, -1 outdated, -2 ahead of the clock, -3 the server lost its data since JOIN.
      */
     public static final Script CONFIRM = Script.of(
+                    RETENTION,
                     READ,
                     """
             if read(KEYS[1], '') ~= ARGV[1] then
@@ -317,8 +323,9 @@ public final class LockScripts {
      * Returns 1 held and renewed, 0 absent, -1 another owner.
      */
     public static final Script RENEW = Script.of(
-                    READ,
                     RETENTION,
+                    READ,
+                    SLACK,
                     """
             local held = read(KEYS[1], '', 'getex')
             if held ~= ARGV[1] then
@@ -327,7 +334,7 @@ public final class LockScripts {
             local companion_ttl = ARGV[2] + retention
             local companion_left = redis.call('pttl', KEYS[2])
             if companion_left >= 0 and companion_left < companion_ttl then
-              redis.call('pexpire', KEYS[2], string.format('%.0f', companion_ttl + 600000))
+              redis.call('pexpire', KEYS[2], string.format('%.0f', companion_ttl + slack))
             end
             if redis.call('pttl', KEYS[1]) < tonumber(ARGV[2]) then
               redis.call('pexpire', KEYS[1], ARGV[2])
@@ -337,14 +344,14 @@ public final class LockScripts {
             .withLeaseReply(reply -> reply.equals(1L));
 
     /**
-     * Deletes the lock, and gives the companion key the expiry of a lease that ends now, if that saves more than ten minutes. An
+     * Deletes the lock, and gives the companion key the expiry of a lease that ends now, if that saves more than the slack. An
      * error at the companion key does not change the reply about the lock.
      */
-    private static final String DELETE = RETENTION
+    private static final String DELETE = SLACK
             + """
             local unused_ttl = redis.call('pttl', KEYS[1])
             redis.call('del', KEYS[1])
-            if unused_ttl > 600000 and KEYS[2] then
+            if unused_ttl > slack and KEYS[2] then
               pcall(function()
                 local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
                 if token then
@@ -363,6 +370,7 @@ public final class LockScripts {
      * Returns 1 held and released, 2 the same but without permission to signal, 0 absent, -1 another owner.
      */
     public static final Script RELEASE = Script.of(
+            RETENTION,
             READ,
             SIGNAL,
             """
@@ -442,6 +450,7 @@ public final class LockScripts {
      * Returns the same as INSPECT, and null also for another owner.
      */
     public static final Script REVOKE = Script.of(
+            RETENTION,
             READ,
             SIGNAL,
             READ_HOLDER,
@@ -457,48 +466,6 @@ public final class LockScripts {
             """
             signal(KEYS[3])
             return found
-            """);
-
-    /*
-     * Lists locks. Ends after 4,000 keys even if it found fewer locks than wanted, because the server runs nothing else meanwhile.
-     * ARGV: 1 cursor, 2 pattern, 3 number of locks wanted.
-     * Returns {next cursor, {{key, type, first characters of the value, remaining TTL in ms}, ...}}.
-     */
-    public static final Script SCAN = Script.of(
-            """
-            local cursor, found, steps = ARGV[1], {}, 0
-            repeat
-              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
-              cursor = page[1]
-              for _, key in ipairs(page[2]) do
-                local kind = redis.call('type', key).ok
-                if kind ~= 'none' then
-                  found[#found + 1] = {key, kind, kind == 'string' and redis.call('getrange', key, 0, 31), redis.call('pttl', key)}
-                end
-              end
-              steps = steps + 1
-            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
-            return {cursor, found}
-            """);
-
-    /*
-     * Lists the keys of locks on a node of a cluster. Does not read them, because keys of a slot that is being moved may be
-     * elsewhere.
-     * ARGV: as SCAN.
-     * Returns {next cursor, {key, ...}}.
-     */
-    public static final Script SCAN_KEYS = Script.of(
-            """
-            local cursor, found, steps = ARGV[1], {}, 0
-            repeat
-              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
-              cursor = page[1]
-              for _, key in ipairs(page[2]) do
-                found[#found + 1] = key
-              end
-              steps = steps + 1
-            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
-            return {cursor, found}
             """);
 
     /*

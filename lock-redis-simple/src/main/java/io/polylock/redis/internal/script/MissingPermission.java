@@ -32,8 +32,8 @@ final class MissingPermission {
             LockScripts.READ_INCARNATION,
             LockScripts.INSPECT,
             LockScripts.REVOKE,
-            LockScripts.SCAN,
-            LockScripts.SCAN_KEYS,
+            ScanScripts.SCAN,
+            ScanScripts.SCAN_KEYS,
             LockScripts.COMPANIONS);
 
     private MissingPermission() {}

@@ -3,6 +3,7 @@ package io.polylock.redis.internal.script;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.LockName;
 import java.util.List;
 import java.util.Optional;
@@ -23,9 +24,20 @@ public final class RedisKeys {
     private static final String INCARNATION = MARK + "node";
 
     private final String prefix;
+    private final Retention retention;
 
     public RedisKeys(String prefix) {
+        this(prefix, Retention.DEFAULT);
+    }
+
+    public RedisKeys(String prefix, Retention retention) {
         this.prefix = prefix;
+        this.retention = retention;
+    }
+
+    /** The time by which a companion key outlasts its lock. */
+    Retention retention() {
+        return retention;
     }
 
     public String lock(LockName name) {

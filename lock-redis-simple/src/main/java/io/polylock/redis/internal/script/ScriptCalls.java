@@ -18,9 +18,11 @@ public final class ScriptCalls {
     private static final long NANOS_PER_MICRO = 1_000;
 
     private final RedisKeys keys;
+    private final String retention;
 
     public ScriptCalls(RedisKeys keys) {
         this.keys = keys;
+        this.retention = keys.retention().millisText();
     }
 
     /**
@@ -29,16 +31,18 @@ public final class ScriptCalls {
      */
     public Script.Call acquire(LockRequest request, Optional<QueuePosition> position) {
         if (position.isEmpty()) {
-            return LockScripts.ACQUIRE.on(lockAndCompanion(request.name()), grant(request));
+            return LockScripts.ACQUIRE.on(
+                    lockAndCompanion(request.name()),
+                    List.of(request.owner().value(), ttl(request), request.label(), retention));
         }
         List<String> arguments = new ArrayList<>(grant(request));
-        arguments.addAll(List.of(position.get().channel(), position.get().pushCommand()));
+        arguments.addAll(List.of(position.get().channel(), position.get().pushCommand(), retention));
         return LockScripts.ACQUIRE.onOptionalLast(allKeys(request.name()), arguments);
     }
 
     public Script.Call handOver(OwnerToken from, LockRequest to) {
         return LockScripts.HAND_OVER.on(
-                lockAndCompanion(to.name()), List.of(to.owner().value(), ttl(to), to.label(), from.value()));
+                lockAndCompanion(to.name()), List.of(to.owner().value(), ttl(to), to.label(), from.value(), retention));
     }
 
     public Script.Call join(LockRequest request, Optional<OwnerToken> from, Optional<QueuePosition> position) {
@@ -47,6 +51,7 @@ public final class ScriptCalls {
         arguments.add(from.map(OwnerToken::value).orElse(""));
         position.ifPresent(own -> arguments.addAll(List.of(own.channel(), own.pushCommand())));
         arguments.add(incarnationId());
+        arguments.add(retention);
         return LockScripts.JOIN.on(
                 List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock), RedisKeys.incarnation()),
                 arguments);
@@ -71,12 +76,13 @@ public final class ScriptCalls {
                         Long.toString(token),
                         request.label(),
                         Long.toString(skew.toNanos() / NANOS_PER_MICRO),
-                        incarnation));
+                        incarnation,
+                        retention));
     }
 
     public Script.Call renew(LockRequest request) {
         return LockScripts.RENEW.on(
-                lockAndCompanion(request.name()), List.of(request.owner().value(), ttl(request)));
+                lockAndCompanion(request.name()), List.of(request.owner().value(), ttl(request), retention));
     }
 
     public Script.Call release(LockRequest request, Optional<QueuePosition> position) {
@@ -85,7 +91,7 @@ public final class ScriptCalls {
                 LockScripts.RELEASE,
                 allKeys(request.name()),
                 1,
-                position.map(own -> List.of(owner, own.channel())).orElse(List.of(owner)));
+                position.map(own -> List.of(owner, own.channel(), retention)).orElse(List.of(owner, retention)));
     }
 
     public Script.Call watch(LockName name, String channel) {
@@ -105,18 +111,18 @@ public final class ScriptCalls {
     }
 
     public Script.Call revoke(LockName name, String ownerHint) {
-        return LockScripts.REVOKE.onOptionalLast(allKeys(name), List.of(ownerHint));
+        return LockScripts.REVOKE.onOptionalLast(allKeys(name), List.of(ownerHint, retention));
     }
 
     /** Lists locks. Names a key that it does not read, because some managed services reject scripts without keys. */
     public Script.Call scan(String cursor, int limit) {
-        return LockScripts.SCAN.on(
+        return ScanScripts.SCAN.on(
                 List.of(RedisKeys.incarnation()), List.of(cursor, keys.pattern(), Integer.toString(limit)));
     }
 
     /** Lists the keys of locks on the node that owns a slot. */
     public Script.Call scanKeys(int slot, String cursor, int limit) {
-        return LockScripts.SCAN_KEYS.onOptionalLast(
+        return ScanScripts.SCAN_KEYS.onOptionalLast(
                 List.of(RedisKeys.inSlot(slot)), List.of(cursor, keys.pattern(), Integer.toString(limit)));
     }
 

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redis.internal.script;
+
+/** The Lua text of the scripts that list locks. */
+final class ScanScripts {
+
+    /*
+     * Lists locks. Ends after 4,000 keys even if it found fewer locks than wanted, because the server runs nothing else meanwhile.
+     * ARGV: 1 cursor, 2 pattern, 3 number of locks wanted.
+     * Returns {next cursor, {{key, type, first characters of the value, remaining TTL in ms}, ...}}.
+     */
+    static final Script SCAN = Script.of(
+            """
+            local cursor, found, steps = ARGV[1], {}, 0
+            repeat
+              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
+              cursor = page[1]
+              for _, key in ipairs(page[2]) do
+                local kind = redis.call('type', key).ok
+                if kind ~= 'none' then
+                  found[#found + 1] = {key, kind, kind == 'string' and redis.call('getrange', key, 0, 31), redis.call('pttl', key)}
+                end
+              end
+              steps = steps + 1
+            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
+            return {cursor, found}
+            """);
+
+    /*
+     * Lists the keys of locks on a node of a cluster. Does not read them, because keys of a slot that is being moved may be
+     * elsewhere.
+     * ARGV: as SCAN.
+     * Returns {next cursor, {key, ...}}.
+     */
+    static final Script SCAN_KEYS = Script.of(
+            """
+            local cursor, found, steps = ARGV[1], {}, 0
+            repeat
+              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
+              cursor = page[1]
+              for _, key in ipairs(page[2]) do
+                found[#found + 1] = key
+              end
+              steps = steps + 1
+            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
+            return {cursor, found}
+            """);
+
+    private ScanScripts() {}
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson;
+
+import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.servers.RedisFaults;
+import io.polylock.servers.RedisServer;
+import io.polylock.servers.RedisServerOptions;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.Inspection;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import io.polylock.tck.FaultInjector;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import redis.clients.jedis.Jedis;
+
+/** A retention of one minute, on a server whose clock the tests move. */
+class RetentionIT {
+
+    private final RedisServer server = RedisFaults.serverWith(RedisServerOptions.DEFAULTS);
+    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final LockBackend backend = open("&retention=60000");
+    private final LockRequest request = fresh("job", Duration.ofMinutes(5)).withAnswerWithin(Duration.ofSeconds(20));
+
+    @AfterEach
+    void close() {
+        backend.close();
+        redis.close();
+        server.close();
+    }
+
+    @Test
+    void theKeyOutlastsALeaseByTheRetention() {
+        token(backend.tryAcquire(request));
+        assertThat(secondsLeft()).isBetween(330L, 360L);
+
+        backend.renew(request.withTtl(Duration.ofMinutes(8)));
+        assertThat(secondsLeft()).isBetween(520L, 550L);
+
+        backend.release(request);
+        assertThat(secondsLeft()).isBetween(30L, 60L);
+
+        token(backend.tryAcquire(request));
+        backend.feature(Inspection.class).orElseThrow().revoke(request.name(), request.answerWithin());
+        assertThat(secondsLeft()).isBetween(30L, 60L);
+    }
+
+    @Test
+    void theRetentionOfTheLastHolderApplies() {
+        try (LockBackend other = ((RedissonLockBackend) open("")).withRetention(Duration.ofDays(30))) {
+            long first = cycle(backend);
+            long second = cycle(other);
+            assertThat(Duration.ofSeconds(secondsLeft()).toDays()).isEqualTo(30);
+
+            assertThat(List.of(first, second, cycle(backend))).isSorted().doesNotHaveDuplicates();
+            assertThat(secondsLeft()).isBetween(30L, 60L);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3600, 1", "61, 59, 1", "61, 3600, -1"})
+    void tokensDecreaseOnlyIfTheKeyHasExpiredAndTheClockStepsBackFurther(int idleSeconds, int stepSeconds, int order) {
+        FaultInjector faults = RedisFaults.on(server, new RedissonFixture());
+        long first = cycle(backend);
+        faults.jumpClock(Duration.ofSeconds(idleSeconds));
+        assertThat(secondsLeft() > 0).isEqualTo(idleSeconds < 60);
+
+        faults.jumpClock(Duration.ofSeconds(-stepSeconds));
+
+        assertThat(Long.signum(cycle(backend) - first)).isEqualTo(order);
+    }
+
+    private long cycle(LockBackend client) {
+        long token = token(client.tryAcquire(request));
+        assertThat(client.release(request)).isEqualTo(Ownership.HELD);
+        return token;
+    }
+
+    private LockBackend open(String option) {
+        return LockBackend.open(BackendUrl.parse(RedissonFixture.url(server.url()) + "?connectTimeout=10000" + option));
+    }
+
+    private long secondsLeft() {
+        return redis.ttl(RedissonKeys.companion("job"));
+    }
+}
