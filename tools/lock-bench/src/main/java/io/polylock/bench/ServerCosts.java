@@ -20,7 +20,9 @@ final class ServerCosts {
             try {
                 ServerUsage before = setup.store().usage();
                 setup.client().run(client -> startWaiting(client, client.locks(url), name, threads));
-                return usageAfter(time, setup.store(), before);
+                Pause.of(time);
+                return Map.of(Metric.REQUESTS, (double)
+                        setup.store().usage().since(before).requests());
             } finally {
                 lock.release();
                 setup.client().run(Client::finish);
@@ -40,25 +42,29 @@ final class ServerCosts {
     }
 
     /** Holds locks in the candidate's JVM, whose library renews them by its own timer. */
-    static Map<Metric, Double> renewal(Setup setup, int locks, Duration time) throws InterruptedException {
+    static Map<Metric, Double> renewal(Setup setup, int count, Duration time) throws InterruptedException {
         String url = setup.store().url();
+        Candidate candidate = setup.candidate();
         try {
-            setup.client().run(client -> {
-                for (int i = 0; i < locks; i++) {
-                    client.later(client.locks(url).acquire(Loads.newName())::release);
-                }
-                return Map.of();
-            });
-            return usageAfter(time, setup.store(), setup.store().usage());
+            // with a new client, because Redisson's timers of earlier locks would renew these locks too
+            setup.client().run(client -> hold(client, candidate.open(url), count));
+            ServerUsage before = setup.store().usage();
+            Pause.of(time);
+            ServerUsage used = setup.store().usage().since(before);
+            return Map.of(Metric.REQUESTS, (double) used.requests(), Metric.SERVER_TIME, used.micros() / 1e3);
         } finally {
             setup.client().run(Client::finish);
         }
     }
 
-    private static Map<Metric, Double> usageAfter(Duration time, RunningStore store, ServerUsage before)
-            throws InterruptedException {
-        Pause.of(time);
-        ServerUsage used = store.usage().since(before);
-        return Map.of(Metric.REQUESTS, (double) used.requests(), Metric.SERVER_TIME, used.micros() / 1e3);
+    private static Map<Metric, Double> hold(Client client, LockClient locks, int count) throws Exception {
+        try {
+            for (int i = 0; i < count; i++) {
+                client.later(locks.acquire(Loads.newName())::release);
+            }
+        } finally {
+            client.later(locks);
+        }
+        return Map.of();
     }
 }

@@ -15,7 +15,7 @@ enum Workload {
     UNCONTENDED_DELAYED(
             "An uncontended lock with a delay", "One thread acquires and releases a lock. The store is 2 ms away."),
     WAITING("The cost of waiting", "100 threads wait 8 s for a lock that another process holds."),
-    RENEWAL("The cost of renewal", "1,000 locks are held for 12 s. The libraries renew a lock every 10 s.");
+    RENEWAL("The cost of renewal", "1,000 locks are held for 12 s. The libraries renew a lock about every 10 s.");
 
     static final Duration DELAY = Duration.ofMillis(2);
     static final int CALLERS = 200;
