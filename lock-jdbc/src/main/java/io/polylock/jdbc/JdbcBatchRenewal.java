@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import java.util.Collection;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.spi.BatchRenewal;
@@ -87,10 +88,10 @@ final class JdbcBatchRenewal implements BatchRenewal {
     private Set<String> renew(String statement, List<LockRequest> requests, Deadline deadline) {
         return executor.run(deadline, (connection, untilDeadline) -> {
             capabilities.check(connection);
-            Deadline waitEnd = untilDeadline.share(4, Duration.ZERO).within(LONGEST_WAIT);
-            return renew(connection, statement, requests, waitEnd);
-        });
-    }
+            return renew(connection, statement, requests, rowWaitEnd(untilDeadline)); }); }
+
+/** The end of the wait for one locked row, in a statement for several locks. */
+static Deadline rowWaitEnd(Deadline deadline) { return deadline.share(4, Duration.ZERO).within(LONGEST_WAIT); }
 
     static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
             throws SQLException {
@@ -143,7 +144,7 @@ final class JdbcBatchRenewal implements BatchRenewal {
                 .bind("names", texts(requests, request -> request.name().value()));
     }
 
-    private static String[] texts(List<LockRequest> requests, Function<LockRequest, String> text) {
+    static String[] texts(Collection<LockRequest> requests, Function<LockRequest, String> text) {
         return requests.stream().map(text).toArray(String[]::new);
     }
 }

@@ -34,7 +34,9 @@ public final class JdbcLockBackend implements LockBackend {
     private final PostgresErrors errors;
     private final OperationExecutor executor;
     private final LeaseOperations leases;
-    private final JdbcReleaseSignals signals;
+    private final StatementQueue<Acquisition> acquireQueue;
+private final StatementQueue<ReleaseResult> releaseQueue;
+private final JdbcReleaseSignals signals;
     private final IdleRowCleanup cleanup;
     private final Runnable closeConnections;
     private final String description;
@@ -54,7 +56,9 @@ public final class JdbcLockBackend implements LockBackend {
         this.executor = new OperationExecutor(connections, errors, capabilities);
         this.signals = new JdbcReleaseSignals(connections, sql, capabilities, executor, errors);
         this.leases = new LeaseOperations(sql, capabilities, errors);
-        this.cleanup = new IdleRowCleanup(sql, executor);
+        this.acquireQueue = executor.acquireQueue(leases::acquireAll);
+this.releaseQueue = executor.releaseQueue((connection, requests, deadline) -> leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
+this.cleanup = new IdleRowCleanup(sql, executor);
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + table;
         features.add(new FencedHandover());
@@ -110,8 +114,7 @@ public final class JdbcLockBackend implements LockBackend {
     public Acquisition tryAcquire(LockRequest request) {
         cleanup.startIfDue();
         Optional<SignalMark> before = signals.position(request.name());
-        Acquisition result = executor.runOnUnreservedConnection(
-                Deadline.in(request.answerWithin()),
+        Acquisition result = acquireQueue.run(request,
                 (connection, deadline) -> leases.acquire(connection, request, deadline));
         before.ifPresent(signalMark -> signals.answered(request.name(), signalMark));
         return result;
@@ -127,8 +130,7 @@ public final class JdbcLockBackend implements LockBackend {
     @Override
     public Ownership release(LockRequest request) {
         String ownWaiterId = signals.ownWaiterId();
-        ReleaseResult result = executor.run(
-                Deadline.in(request.answerWithin()),
+        ReleaseResult result = releaseQueue.run(request,
                 (connection, deadline) -> leases.release(connection, request, ownWaiterId, deadline));
         signals.released(request.name(), result);
         return result.ownership();

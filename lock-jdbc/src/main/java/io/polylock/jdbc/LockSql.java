@@ -73,6 +73,37 @@ final class LockSql {
     }
 
     /**
+     * Acquires locks with different names, in the order of the names, so that two such statements cannot deadlock. Parameters: names,
+     * owners, labels, ttls, lockTimeout. Returns name and the columns of {@link #acquire} for each lock that it has granted or found held
+     * by another owner.
+     */
+    String acquireAll() {
+        return """
+                WITH requested AS MATERIALIZED (
+                  SELECT each.*, (SELECT %3$s FROM %1$s AS lock WHERE lock.name = each.name AND lock.owner <> each.owner
+                                    AND lock.expires_at > pg_catalog.clock_timestamp()) AS remaining
+                  FROM ROWS FROM (
+                    pg_catalog.unnest(:names::pg_catalog.text[]), pg_catalog.unnest(:owners::pg_catalog.text[]),
+                    pg_catalog.unnest(:labels::pg_catalog.text[]), pg_catalog.unnest(:ttls::bigint[]))
+                    AS each (name, owner, label, ttl)
+                  ORDER BY each.name COLLATE pg_catalog."C"),
+                granted AS (
+                  INSERT INTO %1$s AS lock (name, owner, label, token, acquired_at, expires_at)
+                  SELECT name, owner, label, %2$s, pg_catalog.clock_timestamp(),
+                         pg_catalog.clock_timestamp() + ttl * interval '1 microsecond'
+                  FROM requested WHERE remaining IS NULL AND (SELECT %5$s)
+                  ON CONFLICT (name) DO UPDATE
+                  SET owner = excluded.owner, label = excluded.label, token = greatest(lock.token + 1, excluded.token),
+                      acquired_at = excluded.acquired_at, expires_at = excluded.expires_at
+                  WHERE (lock.owner IS NULL OR lock.expires_at <= pg_catalog.clock_timestamp()) AND lock.token < %4$s
+                  RETURNING name, token)
+                SELECT name, true AS granted, token, NULL::double precision AS remaining FROM granted
+                UNION ALL SELECT name, false, 0, remaining FROM requested WHERE remaining IS NOT NULL
+                """
+                .formatted(table, SqlFragments.NOW_AS_TOKEN, SqlFragments.remaining("lock"), LAST_TOKEN, SqlFragments.SETTINGS);
+    }
+
+    /**
      * Acquires a lock that this client released last, in less time than {@link #acquire}. Parameters and columns are the same.
      * Needs a short lockTimeout, because a wait for the row shortens the lease. The result is final only if it is granted or has a remaining
      * time; otherwise {@link #acquire} must follow. Returns no row for the owner of the lease.
@@ -151,6 +182,23 @@ final class LockSql {
                           waiters = ARRAY[:releaser::pg_catalog.text] AS only_releaser_waits
                 """
                 .formatted(table, SqlFragments.HELD, SqlFragments.SETTINGS);
+    }
+
+    /**
+     * Releases several locks, and skips locked rows. Parameters: names, keys, releaser, lockTimeout. Returns name and the columns of
+     * {@link #release} for each released lease.
+     */
+    String releaseAll() {
+        return """
+                UPDATE %1$s SET owner = NULL, expires_at = pg_catalog.clock_timestamp()
+                WHERE name = ANY (array(
+                  SELECT name FROM %1$s
+                  WHERE name = ANY (:names::pg_catalog.text[]) AND %4$s = ANY (:keys::pg_catalog.text[]) AND %2$s AND (SELECT %3$s)
+                  FOR UPDATE SKIP LOCKED))
+                RETURNING name, true AS done, waiters IS NOT NULL AS has_waiters,
+                          waiters = ARRAY[:releaser::pg_catalog.text] AS only_releaser_waits
+                """
+                .formatted(table, SqlFragments.HELD, SqlFragments.SETTINGS, SqlFragments.LEASE_KEY);
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import java.util.stream.Collectors;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -55,7 +56,11 @@ final class NamedStatement {
         return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
     }
 
-    <T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
+    /** Executes the statement and returns its rows by their column {@code name}. */
+<T> Map<String, T> executeByName(Connection connection, Map<String, Object> values, Reader<T> reader) throws SQLException {
+return executeForRows(connection, values, row -> Map.entry(row.getString("name"), reader.read(row))).stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));}
+
+<T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
             throws SQLException {
         boolean prefixed = SessionSettings.needsPrefix(connection);
         try (PreparedStatement statement = connection.prepareStatement(prefixed ? prefixedText : text)) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.RequestQueue;
+import java.util.concurrent.ExecutorService;
+import io.polylock.internal.support.BatchedRequest;
+import java.util.concurrent.atomic.AtomicInteger;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.DaemonThreads;
@@ -53,7 +57,9 @@ final class OperationExecutor implements AutoCloseable {
     private final AcquireLimiter acquireLimiter;
     private final Semaphore permits;
     private final Semaphore subscriptionPermits;
-    private final ThreadPoolExecutor workers;
+    private final int concurrent;
+private final RequestQueue.Shared queues;
+private final ExecutorService workers;
     private final ThreadPoolExecutor background;
     private volatile boolean closed;
 
@@ -61,18 +67,13 @@ final class OperationExecutor implements AutoCloseable {
         this.connections = new ConnectionTemplate(source, errors, capabilities);
         this.pool = source.pool();
         this.errors = errors;
-        int concurrent = Math.max(1, Math.min(MAXIMUM_CONCURRENT, pool.size()));
+        this.concurrent = Math.max(1, Math.min(MAXIMUM_CONCURRENT, pool.size()));
         this.permits = new Semaphore(concurrent, true);
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
-        this.workers = new ThreadPoolExecutor(
-                0,
-                Integer.MAX_VALUE,
-                1,
-                TimeUnit.SECONDS,
-                new SynchronousQueue<>(),
-                task -> DaemonThreads.create("polylock-jdbc", task));
-        this.background = new ThreadPoolExecutor(
+        this.workers = DaemonThreads.onDemand("polylock-jdbc");
+this.queues = new RequestQueue.Shared(new AtomicInteger(concurrent), workers, new BatchedRequest.Store(errors::server, this::noPermitInTime));
+this.background = new ThreadPoolExecutor(
                 BACKGROUND_THREADS,
                 BACKGROUND_THREADS,
                 1,
@@ -82,7 +83,13 @@ final class OperationExecutor implements AutoCloseable {
         background.allowCoreThreadTimeOut(true);
     }
 
-    /** Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. */
+    <R> StatementQueue<R> acquireQueue(StatementQueue.SharedStatement<R> statement) {
+return new StatementQueue<>(AcquireLimiter.unreserved(concurrent), queues, this::runOnUnreservedConnection, statement);}
+
+<R> StatementQueue<R> releaseQueue(StatementQueue.SharedStatement<R> statement) {
+return new StatementQueue<>(concurrent, queues, this::run, statement);}
+
+/** Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. */
     <T> T runOnUnreservedConnection(Deadline deadline, Operation<T> operation) {
         acquire(() -> acquireLimiter.tryEnter(deadline));
         try {
@@ -172,14 +179,16 @@ final class OperationExecutor implements AutoCloseable {
     private void acquire(PermitRequest request) {
         try {
             if (!request.tryAcquire()) {
-                throw pool.failure().map(errors::noConnection).orElseGet(errors::poolExhausted);
+                throw noPermitInTime();
             }
         } catch (InterruptedException e) {
             throw errors.interrupted(e);
         }
     }
 
-    /** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
+    private LockBackendException noPermitInTime() { return pool.failure().map(errors::noConnection).orElseGet(errors::poolExhausted); }
+
+/** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
     private static boolean isVirtual(Thread thread) {
         ThreadGroup group = thread.getThreadGroup();
         return group != null && group.getName().equals("VirtualThreads");

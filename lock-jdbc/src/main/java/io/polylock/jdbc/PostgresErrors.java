@@ -87,8 +87,9 @@ final class PostgresErrors {
      */
     PostgresErrors(LockTable table, String server) {
         this.table = table;
-        this.server = server;
-    }
+        this.server = server; }
+
+String server() { return server; }
 
     /** The error for a failure before anything was sent. */
     LockBackendException noConnection(Throwable failure) {

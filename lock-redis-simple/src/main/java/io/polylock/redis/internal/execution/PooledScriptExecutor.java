@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import io.polylock.internal.support.BatchedRequest;
+import io.polylock.internal.support.RequestQueue;
+
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.DaemonThreads;
@@ -40,12 +43,10 @@ import redis.clients.jedis.exceptions.JedisNoScriptException;
  */
 public final class PooledScriptExecutor implements ScriptExecutor {
 
-    private static final Duration UNTIL_THE_DEADLINE = Duration.ofNanos(Long.MAX_VALUE);
-
     private final ConnectionPool pool;
     private final ExecutorService senderThreads = DaemonThreads.onDemand("polylock-redis-sender");
-    private final RequestQueue acquireQueue;
-    private final RequestQueue holderQueue;
+    private final RequestQueue<Script.Call, Object> acquireQueue;
+    private final RequestQueue<Script.Call, Object> holderQueue;
     private final Optional<ReplicaAcknowledgement> replicas;
     private final ServerCheck serverCheck = new ServerCheck();
 
@@ -63,11 +64,10 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
-        AtomicInteger free = new AtomicInteger(limit);
-        this.acquireQueue =
-                new RequestQueue(AcquireLimiter.unreserved(limit), free, senderThreads, this::runBatch, pool::place);
-        this.holderQueue = new RequestQueue(limit, free, senderThreads, this::runBatch, pool::place);
-        this.replicas = replicas;
+        RequestQueue.Shared shared = new RequestQueue.Shared(new AtomicInteger(limit), senderThreads, new BatchedRequest.Store(pool::place, () -> RedisErrors.queuedTooLong(pool.place())));
+this.acquireQueue = new RequestQueue<>(AcquireLimiter.unreserved(limit), shared, ScriptBatch::bytes, this::runBatch);
+this.holderQueue = new RequestQueue<>(limit, shared, ScriptBatch::bytes, this::runBatch);
+this.replicas = replicas;
     }
 
     @Override
@@ -82,16 +82,12 @@ public final class PooledScriptExecutor implements ScriptExecutor {
 
     @Override
     public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        List<BatchedRequest> requests = calls.stream()
-                .map(call -> new BatchedRequest(call, deadline, pool::place))
-                .toList();
-        for (Queue<BatchedRequest> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
-            runBatch(ScriptBatch.take(unsent));
-        }
-        return requests.stream().map(BatchedRequest::result).toList();
-    }
+        return holderQueue.runNow(calls, deadline).stream().map(PooledScriptExecutor::result).toList();}
 
-    /**
+private static Result result(BatchedRequest<Script.Call, Object> request) {
+try { return new Result.Reply(request.reply()); } catch (LockBackendException e) { return new Result.Failed(e); } }
+
+/**
      * Runs a script on the node that imports the slot of its keys. The node accepts it only after ASKING, because the slot still
      * belongs to another node. The script is sent after the reply to ASKING: if that is an error, the reply to the script would
      * otherwise stay unread, and the next request on the connection would take it for its own.
@@ -141,9 +137,9 @@ public final class PooledScriptExecutor implements ScriptExecutor {
         senderThreads.shutdown();
     }
 
-    private Object runOrQueue(RequestQueue queue, Script.Call call, Deadline deadline) {
+    private Object runOrQueue(RequestQueue<Script.Call, Object> queue, Script.Call call, Deadline deadline) {
         if (!queue.tryEnter()) {
-            return queue.add(call, deadline).reply(UNTIL_THE_DEADLINE).orElseThrow();
+            return queue.add(call, deadline).reply();
         }
         try {
             RedisConnection connection = borrow(deadline);
@@ -153,9 +149,9 @@ public final class PooledScriptExecutor implements ScriptExecutor {
         }
     }
 
-    private PendingReply sendOrQueue(RequestQueue queue, Script.Call call, Deadline deadline) {
+    private PendingReply sendOrQueue(RequestQueue<Script.Call, Object> queue, Script.Call call, Deadline deadline) {
         if (!queue.tryEnter()) {
-            return queue.add(call, deadline);
+            return queue.add(call, deadline)::reply;
         }
         RedisConnection connection;
         try {
@@ -194,7 +190,7 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     }
 
     /** Gives every request a result. */
-    private void runBatch(List<BatchedRequest> requests) {
+    private void runBatch(List<BatchedRequest<Script.Call, Object>> requests) {
         ScriptBatch batch = new ScriptBatch(this, requests, replicas);
         try {
             requireTime(batch.deadline());
@@ -204,7 +200,7 @@ public final class PooledScriptExecutor implements ScriptExecutor {
                 return batch;
             });
         } catch (LockBackendException e) {
-            requests.forEach(request -> request.fail(e));
+            requests.forEach(request -> request.batchFailed(e));
         }
     }
 

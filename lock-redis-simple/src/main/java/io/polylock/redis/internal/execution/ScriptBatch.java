@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.polylock.internal.support.BatchedRequest;
+
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.connection.RedisConnection;
@@ -24,41 +27,33 @@ import redis.clients.jedis.exceptions.JedisNoScriptException;
  */
 final class ScriptBatch {
 
-    /** A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
-    private static final int MOST_BYTES = 32 * 1024;
+    /** The command, the digest of the script and the number of keys, in the protocol of Redis. */
+private static final int COMMAND_BYTES = 72;
 
-    private final PooledScriptExecutor executor;
-    private final List<BatchedRequest> requests;
+private static final int BYTES_AROUND_AN_ARGUMENT = 8;
+
+private final PooledScriptExecutor executor;
+    private final List<BatchedRequest<Script.Call, Object>> requests;
     private final Deadline deadline;
     private final Optional<ReplicaAcknowledgement> replicas;
-    private final Map<BatchedRequest, Result> unacknowledged = new LinkedHashMap<>();
+    private final Map<BatchedRequest<Script.Call, Object>, Object> unacknowledged = new LinkedHashMap<>();
     private Optional<LockBackendException> serverError = Optional.empty();
 
     ScriptBatch(
-            PooledScriptExecutor executor, List<BatchedRequest> requests, Optional<ReplicaAcknowledgement> replicas) {
+            PooledScriptExecutor executor, List<BatchedRequest<Script.Call, Object>> requests, Optional<ReplicaAcknowledgement> replicas) {
         this.executor = executor;
         this.requests = requests;
-        this.deadline = requests.stream()
-                .map(BatchedRequest::deadline)
-                .reduce((one, other) -> one.nanos() - other.nanos() > 0 ? one : other)
-                .orElseThrow();
+        this.deadline = BatchedRequest.latestDeadline(requests);
         this.replicas = replicas;
     }
 
-    /** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
-    static List<BatchedRequest> take(Queue<BatchedRequest> queue) {
-        List<BatchedRequest> taken = new ArrayList<>();
-        for (int bytes = 0; bytes < MOST_BYTES && !queue.isEmpty(); ) {
-            BatchedRequest next = queue.remove();
-            if (!next.isDone()) {
-                taken.add(next);
-                bytes += next.bytes();
-            }
-        }
-        return taken;
-    }
+    static int bytes(Script.Call call) { return COMMAND_BYTES + bytes(call.keys()) + bytes(call.arguments()); }
 
-    /** The latest deadline of the requests. */
+private static int bytes(List<String> arguments) { int sum = 0;
+for (String argument : arguments) { sum += argument.getBytes(UTF_8).length + BYTES_AROUND_AN_ARGUMENT; }
+return sum; }
+
+/** The latest deadline of the requests. */
     Deadline deadline() {
         return deadline;
     }
@@ -71,14 +66,14 @@ final class ScriptBatch {
      */
     void run(RedisConnection connection) {
         connection.setDeadline(deadline);
-        List<BatchedRequest> written = new ArrayList<>(requests.size());
-        for (BatchedRequest request : requests) {
+        List<BatchedRequest<Script.Call, Object>> written = new ArrayList<>(requests.size());
+        for (BatchedRequest<Script.Call, Object> request : requests) {
             if (request.claim()) {
-                connection.send(executor.command(request.call()));
+                connection.send(executor.command(request.content()));
                 written.add(request);
             }
         }
-        for (List<BatchedRequest> notCached = readReplies(connection, written); !notCached.isEmpty(); ) {
+        for (List<BatchedRequest<Script.Call, Object>> notCached = readReplies(connection, written); !notCached.isEmpty(); ) {
             notCached = readReplies(connection, sendAgain(connection, notCached));
         }
         awaitReplicas(connection);
@@ -88,16 +83,16 @@ final class ScriptBatch {
     }
 
     /** Returns the requests whose script the server no longer had. They have not run. */
-    private List<BatchedRequest> readReplies(RedisConnection connection, List<BatchedRequest> written) {
-        List<BatchedRequest> notCached = new ArrayList<>();
-        for (BatchedRequest request : written) {
+    private List<BatchedRequest<Script.Call, Object>> readReplies(RedisConnection connection, List<BatchedRequest<Script.Call, Object>> written) {
+        List<BatchedRequest<Script.Call, Object>> notCached = new ArrayList<>();
+        for (BatchedRequest<Script.Call, Object> request : written) {
             try {
                 answered(request, connection.receive());
             } catch (JedisNoScriptException e) {
                 notCached.add(request);
             } catch (JedisDataException e) {
                 LockBackendException failure = RedisErrors.refused(executor.place(), e);
-                request.complete(new Result.Failed(failure));
+                request.failed(failure);
                 if (RedisErrors.concernsServer(failure)) {
                     serverError = Optional.of(failure);
                 }
@@ -106,22 +101,22 @@ final class ScriptBatch {
         return notCached;
     }
 
-    private void answered(BatchedRequest request, Object reply) {
-        if (replicas.isPresent() && request.call().script().isLease(reply)) {
-            unacknowledged.put(request, new Result.Reply(reply));
+    private void answered(BatchedRequest<Script.Call, Object> request, Object reply) {
+        if (replicas.isPresent() && request.content().script().isLease(reply)) {
+            unacknowledged.put(request, reply);
         } else {
-            request.complete(new Result.Reply(reply));
+            request.answered(reply);
         }
     }
 
     /** Sends the text of each script once, which puts it into the cache for the following requests. */
-    private List<BatchedRequest> sendAgain(RedisConnection connection, List<BatchedRequest> notCached) {
+    private List<BatchedRequest<Script.Call, Object>> sendAgain(RedisConnection connection, List<BatchedRequest<Script.Call, Object>> notCached) {
         Set<Script> sentAsText = new HashSet<>();
-        List<BatchedRequest> written = new ArrayList<>();
-        for (BatchedRequest request : notCached) {
-            Script.Call call = request.call();
+        List<BatchedRequest<Script.Call, Object>> written = new ArrayList<>();
+        for (BatchedRequest<Script.Call, Object> request : notCached) {
+            Script.Call call = request.content();
             if (request.deadline().hasPassed()) {
-                request.complete(new Result.Failed(RedisErrors.noTimeLeft(executor.place())));
+                request.failed(RedisErrors.noTimeLeft(executor.place()));
             } else {
                 connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
                 written.add(request);
@@ -136,9 +131,9 @@ final class ScriptBatch {
         }
         try {
             replicas.orElseThrow().await(connection, deadline, executor.place());
-            unacknowledged.forEach(BatchedRequest::complete);
+            unacknowledged.forEach(BatchedRequest::answered);
         } catch (LockBackendException e) {
-            unacknowledged.keySet().forEach(request -> request.fail(e));
+            unacknowledged.keySet().forEach(request -> request.failed(e));
         }
     }
 }

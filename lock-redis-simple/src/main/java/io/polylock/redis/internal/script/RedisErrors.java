@@ -128,20 +128,6 @@ public final class RedisErrors {
                         + " were in use, or not yet open, until the time for the answer was over; nothing was sent");
     }
 
-    public static LockBackendException queueFull(String place, int capacity) {
-        return new LockBackendException(
-                Outcome.NOT_APPLIED,
-                capacity + " requests already wait for " + place + "; limit the number of concurrent calls");
-    }
-
-    /** The batch of a request ended before the request was written. */
-    public static LockBackendException notSent(String place, Throwable cause) {
-        return new LockBackendException(
-                Outcome.NOT_APPLIED,
-                "nothing was sent to " + place + ": " + root(cause).getMessage(),
-                cause);
-    }
-
     private static String inUse(String place) {
         return "all connections to " + place + " are in use; give the client a larger pool";
     }

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support;
+
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockBackendException;
+import java.util.function.ToIntFunction;
+import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Lets requests share round trips when there are more of them than connections. Thread-safe.
+ *
+ * <ol>
+ *   <li>While fewer requests are under way than the queue may use connections, each runs on the thread of its caller.
+ *   <li>Further requests wait in the queue.
+ *   <li>A sender takes all that wait, runs them as one batch, and repeats that until the queue is empty. Senders have
+ *       threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
+ * </ol>
+ *
+ * @param <C> the content of a request
+ * @param <R> its reply
+ */
+public final class RequestQueue<C, R> {
+
+    /** More senders shorten the wait for the next batch, but their smaller batches cost more processor time on both sides. */
+    private static final int MOST_SENDERS = 3;
+
+    private static final int CAPACITY = 16_384;
+
+    /** A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
+private static final int MOST_BYTES = 32 * 1024;
+
+private final int connections;
+private final Shared shared;
+private final ToIntFunction<C> bytes;
+private final Consumer<List<BatchedRequest<C, R>>> runBatch;
+
+// guarded by this
+    private final Queue<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
+    private int onCallerThreads;
+    private int inBatches;
+    private int senders;
+
+    /**
+     * What the queues of one pool share.
+     *
+     * @param freeConnections the number of unused connections; negative while senders wait for one
+     */
+    public record Shared(AtomicInteger freeConnections, Executor senderThreads, BatchedRequest.Store store) {}
+
+    /**
+     * Starts no thread yet.
+     *
+     * @param connections the most connections that the requests of this queue use at a time
+     * @param bytes the approximate size of a request on the connection
+     * @param runBatch gives each request of a batch its result
+     */
+public RequestQueue(int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
+this.connections = connections; this.shared = shared; this.bytes = bytes; this.runBatch = runBatch; }
+
+/** Returns true if the caller may use a connection itself. It must then call {@link #leave}. */
+    public synchronized boolean tryEnter() {
+        // a sender that has not yet taken its batch will need a connection too
+        int underWay = onCallerThreads + Math.max(senders, waiting.size() + inBatches);
+        if (underWay >= connections || shared.freeConnections.getAndUpdate(free -> free > 0 ? free - 1 : free) <= 0) {
+            return false;
+        }
+        onCallerThreads++;
+        return true;
+    }
+
+    public void leave() {
+        shared.freeConnections.incrementAndGet();
+        synchronized (this) {
+            onCallerThreads--;
+        }
+        startSender();
+    }
+
+    /**
+     * Adds a request to the next batch.
+     *
+     * @throws LockBackendException if the queue is full
+     */
+    public BatchedRequest<C, R> add(C content, Deadline deadline) {
+BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
+if (!offer(request)) {
+throw new LockBackendException(Outcome.NOT_APPLIED, CAPACITY + " requests already wait for " + shared.store.place().get() + "; limit the number of concurrent calls");}
+startSender();
+return request;}
+
+/** Runs requests in batches on the thread of the caller, past the queue. All have a result afterwards. */
+public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
+List<BatchedRequest<C, R>> requests = contents.stream().map(content -> new BatchedRequest<C, R>(content, deadline, shared.store)).toList();
+for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) { runBatch.accept(takeBatch(unsent)); }
+return requests;}
+
+/** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
+private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue) {
+List<BatchedRequest<C, R>> taken = new ArrayList<>();
+for (int size = 0; size < MOST_BYTES && !queue.isEmpty(); ) {
+BatchedRequest<C, R> next = queue.remove();
+if (!next.isDone()) { taken.add(next); size += bytes.applyAsInt(next.content()); } }
+return taken;}
+
+private synchronized boolean offer(BatchedRequest<C, R> request) {
+        while (!waiting.isEmpty() && waiting.element().isDone()) {
+            waiting.remove();
+        }
+        return waiting.size() < CAPACITY && waiting.add(request);
+    }
+
+    private void startSender() {
+        synchronized (this) {
+            if (waiting.isEmpty() || senders == MOST_SENDERS || onCallerThreads + senders >= connections) {
+                return;
+            }
+            senders++;
+        }
+        try {
+            shared.senderThreads.execute(this::sendUntilEmpty);
+        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            senderFailed(closedOrNoThread);
+        }
+    }
+
+    private void sendUntilEmpty() {
+        try {
+            for (List<BatchedRequest<C, R>> batch = nextBatch(); !batch.isEmpty(); batch = nextBatch()) {
+                send(batch);
+            }
+        } catch (RuntimeException | Error e) {
+            senderFailed(e);
+            throw e;
+        }
+    }
+
+    private void send(List<BatchedRequest<C, R>> batch) {
+        shared.freeConnections.decrementAndGet();
+        try {
+            runBatch.accept(batch);
+        } finally {
+            shared.freeConnections.incrementAndGet();
+            synchronized (this) {
+                inBatches -= batch.size();
+            }
+        }
+    }
+
+    /** An empty batch ends the sender. */
+    private synchronized List<BatchedRequest<C, R>> nextBatch() {
+        List<BatchedRequest<C, R>> batch = takeBatch(waiting);
+        inBatches += batch.size();
+        if (batch.isEmpty()) {
+            senders--;
+        }
+        return batch;
+    }
+
+    private synchronized void senderFailed(Throwable cause) {
+        senders--;
+        while (senders == 0 && !waiting.isEmpty()) {
+            waiting.remove().batchFailed(new LockBackendException(Outcome.NOT_APPLIED, "no thread could send the request to " + shared.store.place().get(), cause));
+        }
+    }
+}
