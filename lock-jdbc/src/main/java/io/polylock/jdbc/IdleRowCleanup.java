@@ -1,79 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Deadline;
-import java.time.Duration;
-import java.util.Optional;
+import java.sql.SQLException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.Map;
+import io.polylock.internal.support.SafeLog;
+import java.time.Duration;
+import java.lang.System.Logger.Level;
+import io.polylock.internal.support.Deadline;
 import java.util.concurrent.TimeUnit;
+import io.polylock.LockBackendException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jdbi.v3.core.Handle;
+import java.util.Optional;
+import java.sql.ResultSet;
+import io.polylock.internal.support.Retention;
 
-/**
- * Deletes the rows of locks that were unused for an hour, in small batches. Skips locked rows. Thread-safe.
- */
+/** Deletes the rows of locks that were unused for the retention, in small batches. Skips locked rows. Thread-safe. */
 final class IdleRowCleanup {
 
-    /** Every store must remember a fencing token for this time. */
-    static final Duration RETENTION = Duration.ofHours(1);
+private static final Duration LONGEST_PERIOD = Duration.ofMinutes(15);
+private static final Duration BATCH_TIME_LIMIT = Duration.ofSeconds(5);
+private static final int BATCH = 1_000;
 
-    private static final Duration PERIOD = Duration.ofMinutes(15);
-    private static final Duration BATCH_TIME_LIMIT = Duration.ofSeconds(5);
-    private static final int BATCH = 1_000;
+/** At the close, no batch begins after this time. */
+private static final Duration CLOSE_BUDGET = Duration.ofMillis(50);
 
-    private final LockSql sql;
-    private final OperationExecutor executor;
-    private final AtomicLong nextNanos;
+private static final Duration CLOSE_BATCH_TIME_LIMIT = Duration.ofMillis(250);
 
-    /**
-     * The result of one statement.
-     *
-     * @param lastName the name of the last row that was read, empty if there was none
-     */
-    private record Batch(int read, String lastName, int deleted) {}
+private final NamedStatement deleteIdle;
+private final OperationExecutor executor;
+private final Duration retention;
+private final long periodNanos;
+private final AtomicLong nextNanos;
+private volatile boolean isUsed;
+private volatile boolean hasStarted;
 
-    IdleRowCleanup(LockSql sql, OperationExecutor executor) {
-        this.sql = sql;
-        this.executor = executor;
-        // a random start, because the clients of a service may have been started at the same moment
-        this.nextNanos =
-                new AtomicLong(System.nanoTime() + ThreadLocalRandom.current().nextLong(PERIOD.toNanos()));
-    }
+/**
+ * The result of one statement.
+ *
+ * @param lastName the name of the last row that was read, empty if there was none
+ */
+private record Batch(int read, String lastName, int deleted) {}
 
-    /** Starts a cleanup in the background if one is due. Called by each acquire, because rows appear only there. */
-    void startIfDue() {
-        long now = System.nanoTime();
-        long next = nextNanos.get();
-        if (next - now <= 0 && nextNanos.compareAndSet(next, now + PERIOD.toNanos())) {
-            executor.runInBackground(() -> run(RETENTION));
-        }
-    }
+IdleRowCleanup(LockSql sql, OperationExecutor executor, Retention retention) {
+this.deleteIdle = NamedStatement.of(sql.deleteIdle());
+this.executor = executor;
+this.retention = retention.duration();
+this.periodNanos = Math.min(LONGEST_PERIOD.toNanos(), retention.duration().toNanos() / 4);
+// a random start, because the clients of a service may have been started at the same moment
+this.nextNanos = new AtomicLong(System.nanoTime() + ThreadLocalRandom.current().nextLong(periodNanos / 10, periodNanos));}
 
-    /** Returns the number of deleted rows. */
-    long run(Duration retention) {
-        long deleted = 0;
-        Batch batch = new Batch(BATCH, "", 0);
-        while (batch.read() == BATCH) {
-            batch = deleteAfter(batch.lastName(), retention);
-            deleted += batch.deleted();
-        }
-        return deleted;
-    }
+/** Starts a cleanup in the background if one is due and none runs. Called after each acquire, because rows appear only there. */
+void startIfDue() {
+isUsed = true;
+long now = System.nanoTime();
+long next = nextNanos.get();
+if (next - now <= 0 && nextNanos.compareAndSet(next, now + LONGEST_PERIOD.toNanos())) {
+hasStarted = true;
+executor.runInBackground(() -> { try { run(retention); } finally { nextNanos.set(System.nanoTime() + periodNanos); } });}}
 
-    private Batch deleteAfter(String name, Duration retention) {
-        return executor.runOnUnreservedConnection(Deadline.in(BATCH_TIME_LIMIT), (connection, deadline) -> {
-            try (Handle handle = JdbiHandles.open(connection)) {
-                return JdbiHandles.query(handle, sql.deleteIdle())
-                        .bind("after", name)
-                        .bind("limit", BATCH)
-                        .bind("retention", TimeUnit.MICROSECONDS.convert(retention))
-                        .bind("lockTimeout", LockSql.lockTimeout(deadline))
-                        .map((row, context) -> new Batch(
-                                row.getInt("read"),
-                                Optional.ofNullable(row.getString("last")).orElse(""),
-                                row.getInt("deleted")))
-                        .one();
-            }
-        });
-    }
+/** Cleans for a moment if the backend ends before its first cleanup, because a table may have only short-lived clients. */
+void runAtClose() {
+if (isUsed && !hasStarted) {
+try { run(retention, Deadline.in(CLOSE_BUDGET), CLOSE_BATCH_TIME_LIMIT); }
+catch (LockBackendException e) { SafeLog.log(Level.DEBUG, "the cleanup at the close failed", e); } } }
+
+/** Returns the number of deleted rows. */
+long run(Duration unusedFor) { return run(unusedFor, Deadline.in(LONGEST_PERIOD), BATCH_TIME_LIMIT); }
+
+private long run(Duration unusedFor, Deadline lastStart, Duration batchTimeLimit) {
+Batch batch = deleteAfter("", unusedFor, batchTimeLimit);
+long deleted = batch.deleted();
+while (batch.read() == BATCH && !lastStart.hasPassed()) {
+batch = deleteAfter(batch.lastName(), unusedFor, batchTimeLimit);
+deleted += batch.deleted();}
+return deleted;}
+
+private Batch deleteAfter(String name, Duration unusedFor, Duration timeLimit) {
+return executor.runOnUnreservedConnection(Deadline.in(timeLimit), (connection, deadline) -> {
+Map<String, Object> parameters = Map.of("after", name, "limit", BATCH, "retention", TimeUnit.MICROSECONDS.convert(unusedFor), "lockTimeout", LockSql.lockTimeout(deadline));
+return deleteIdle.execute(connection, parameters, IdleRowCleanup::batch).orElseThrow();});}
+
+private static Batch batch(ResultSet row) throws SQLException {
+return new Batch(row.getInt("read"), Optional.ofNullable(row.getString("last")).orElse(""), row.getInt("deleted"));}
 }

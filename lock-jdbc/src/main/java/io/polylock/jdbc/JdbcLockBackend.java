@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
+import java.util.function.Function;
 import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions.SignalMark;
@@ -40,6 +42,7 @@ private final JdbcReleaseSignals signals;
     private final IdleRowCleanup cleanup;
     private final Runnable closeConnections;
     private final String description;
+private final Function<Retention, JdbcLockBackend> withRetention;
     private final List<BackendFeature> features = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -48,7 +51,8 @@ private final JdbcReleaseSignals signals;
      *
      * @param server the description of the server in messages
      */
-    JdbcLockBackend(ConnectionSource connections, JdbcOptions options, String server) {
+    JdbcLockBackend(ConnectionSource connections, JdbcOptions options, String server, Retention retention) {
+this.withRetention = other -> new JdbcLockBackend(connections, options, server, other);
         this.table = LockTable.of(options.table());
         this.errors = new PostgresErrors(table, server);
         ServerCapabilities capabilities = new ServerCapabilities(table, errors);
@@ -58,7 +62,7 @@ private final JdbcReleaseSignals signals;
         this.leases = new LeaseOperations(sql, capabilities, errors);
         this.acquireQueue = executor.acquireQueue(leases::acquireAll);
 this.releaseQueue = executor.releaseQueue((connection, requests, deadline) -> leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
-this.cleanup = new IdleRowCleanup(sql, executor);
+this.cleanup = new IdleRowCleanup(sql, executor, retention);
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + table;
         features.add(new FencedHandover());
@@ -93,8 +97,17 @@ this.cleanup = new IdleRowCleanup(sql, executor);
         Objects.requireNonNull(options, "options");
         String type = dataSource.getClass().getSimpleName();
         String server = "PostgreSQL (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server);
-    }
+        return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server, Retention.DEFAULT); }
+
+    /**
+     * Returns the same backend with another retention: the time for which the row of a lock, and with it the last fencing token, is kept
+     * after its last lease. The shortest retention among the clients of a table applies. Call this before the first request, and use and
+     * close the returned backend instead of this one.
+     *
+     * @param retention 1 second to 30 days; 1 hour by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+public JdbcLockBackend withRetention(Duration retention) { return withRetention.apply(new Retention(retention)); }
 
     /**
      * Creates the table if there is none. Only then it needs the right to create a table in the schema.
@@ -112,12 +125,11 @@ this.cleanup = new IdleRowCleanup(sql, executor);
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        cleanup.startIfDue();
+        
         Optional<SignalMark> before = signals.position(request.name());
         Acquisition result = acquireQueue.run(request,
                 (connection, deadline) -> leases.acquire(connection, request, deadline));
-        before.ifPresent(signalMark -> signals.answered(request.name(), signalMark));
-        return result;
+        before.ifPresent(signalMark -> signals.answered(request.name(), signalMark)); cleanup.startIfDue(); return result;
     }
 
     @Override
@@ -145,7 +157,7 @@ this.cleanup = new IdleRowCleanup(sql, executor);
     public void close() {
         if (closed.compareAndSet(false, true)) {
             signals.close();
-            executor.close();
+            cleanup.runAtClose(); executor.close();
             closeConnections.run();
         }
     }

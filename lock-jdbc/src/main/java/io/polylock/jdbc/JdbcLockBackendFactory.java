@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
@@ -17,6 +18,7 @@ import javax.sql.DataSource;
  *   <li>{@code polylock.table}: the table, {@code public.polylock} by default
  *   <li>{@code polylock.pool}: the maximum number of connections, 8 by default
  *   <li>{@code polylock.createTable}: whether the table is created if there is none, {@code false} by default
+ *   <li>{@code polylock.retention}: the milliseconds for which the row of an unused lock is kept, an hour by default
  * </ul>
  *
  * <p>User and password may be options, or precede the host: {@code user:password@host}.
@@ -35,13 +37,13 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         JdbcUrl jdbcUrl = JdbcUrl.of(url);
         JdbcOptions options = jdbcUrl.options();
-        boolean createsTable = jdbcUrl.createsTable();
+        Retention retention = jdbcUrl.retention(); boolean createsTable = jdbcUrl.createsTable();
         DataSource connections = jdbcUrl.connections();
         RetryingDataSource retrying = new RetryingDataSource(connections);
         HikariDataSource pool = new HikariDataSource(jdbcUrl.pool(retrying));
         retrying.retryWhile(() -> !pool.isClosed() && pool.getHikariPoolMXBean().getThreadsAwaitingConnection() > 0);
         ConnectionSource source = ConnectionSource.ofBackend(pool, connections, retrying::failure);
-        JdbcLockBackend backend = new JdbcLockBackend(source, options, jdbcUrl.server());
+        JdbcLockBackend backend = new JdbcLockBackend(source, options, jdbcUrl.server(), retention);
         if (createsTable) {
             createTable(backend);
         }

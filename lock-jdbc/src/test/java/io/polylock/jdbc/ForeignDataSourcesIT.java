@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.TestRequests.TTL;
 import static io.polylock.servers.testing.TestRequests.contended;
@@ -361,7 +362,7 @@ class ForeignDataSourcesIT {
 
     private static JdbcLockBackend open(HikariDataSource pool) {
         return new JdbcLockBackend(
-                ConnectionSource.ofBackend(pool, pool, Optional::empty), JdbcOptions.DEFAULTS, "PostgreSQL");
+                ConnectionSource.ofBackend(pool, pool, Optional::empty), JdbcOptions.DEFAULTS, "PostgreSQL", Retention.DEFAULT);
     }
 
     private static HikariDataSource pool(Consumer<HikariConfig> settings) {

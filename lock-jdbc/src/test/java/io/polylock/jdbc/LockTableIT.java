@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.TestRequests.TTL;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
@@ -249,7 +250,7 @@ class LockTableIT {
         execute("INSERT INTO public.polylock SELECT 'from the future', NULL, '', 4102444800000000,"
                 + " now() - interval '2 hours', now() - interval '2 hours'");
 
-        assertThat(backend.deleteIdleRows(IdleRowCleanup.RETENTION)).isEqualTo(1);
+        assertThat(backend.deleteIdleRows(Retention.DEFAULT.duration())).isEqualTo(1);
 
         assertThat(query("SELECT string_agg(name, ',' ORDER BY name) FROM public.polylock"))
                 .isEqualTo("from the future,held,recent");
@@ -259,7 +260,7 @@ class LockTableIT {
     void theCleanupDeletesMoreThanOneBatch() throws SQLException {
         execute("INSERT INTO public.polylock SELECT 'n' || i, NULL, '', 1, now(), now() - interval '2 hours'"
                 + " FROM generate_series(1, 2500) AS i");
-        assertThat(backend.deleteIdleRows(IdleRowCleanup.RETENTION)).isEqualTo(2_500);
+        assertThat(backend.deleteIdleRows(Retention.DEFAULT.duration())).isEqualTo(2_500);
         assertThat(query("SELECT count(*) FROM public.polylock")).isEqualTo("0");
     }
 
@@ -271,7 +272,7 @@ class LockTableIT {
         try {
             List<Future<Integer>> all = new ArrayList<>();
             for (int cleaner = 0; cleaner < 2; cleaner++) {
-                all.add(threads.submit(() -> (int) backend.deleteIdleRows(IdleRowCleanup.RETENTION)));
+                all.add(threads.submit(() -> (int) backend.deleteIdleRows(Retention.DEFAULT.duration())));
             }
             for (int client = 0; client < 4; client++) {
                 int first = client;

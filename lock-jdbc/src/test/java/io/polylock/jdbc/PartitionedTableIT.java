@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
@@ -83,7 +84,7 @@ class PartitionedTableIT {
         admin.run("INSERT INTO public.polylock SELECT 'idle ' || i, NULL, '', 1, now(), now() - interval '2 hours'"
                 + " FROM generate_series(1, " + ROWS + ") AS i");
 
-        assertThat(backend.deleteIdleRows(IdleRowCleanup.RETENTION)).isEqualTo(ROWS);
+        assertThat(backend.deleteIdleRows(Retention.DEFAULT.duration())).isEqualTo(ROWS);
 
         for (LockRequest each : held) {
             contended(backend.tryAcquire(fresh(each.name().value())));

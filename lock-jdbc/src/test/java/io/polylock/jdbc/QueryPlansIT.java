@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.RecordingSignalListener.watch;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
@@ -83,7 +84,7 @@ class QueryPlansIT {
         assertThat(token(backend.tryAcquire(lease))).isPositive();
         assertThat(backend.release(lease)).isEqualTo(Ownership.HELD);
         assertThat(backend.release(lease)).isEqualTo(Ownership.ABSENT);
-        assertThat(backend.deleteIdleRows(IdleRowCleanup.RETENTION)).isZero();
+        assertThat(backend.deleteIdleRows(Retention.DEFAULT.duration())).isZero();
     }
 
     /** The cleanup reads each row twice. */
