@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import java.util.Collection;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.spi.BatchRenewal;
@@ -13,6 +12,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -88,10 +88,14 @@ final class JdbcBatchRenewal implements BatchRenewal {
     private Set<String> renew(String statement, List<LockRequest> requests, Deadline deadline) {
         return executor.run(deadline, (connection, untilDeadline) -> {
             capabilities.check(connection);
-            return renew(connection, statement, requests, rowWaitEnd(untilDeadline)); }); }
+            return renew(connection, statement, requests, rowWaitEnd(untilDeadline));
+        });
+    }
 
-/** The end of the wait for one locked row, in a statement for several locks. */
-static Deadline rowWaitEnd(Deadline deadline) { return deadline.share(4, Duration.ZERO).within(LONGEST_WAIT); }
+    /** The end of the wait for one locked row, in a statement for several locks. */
+    static Deadline rowWaitEnd(Deadline deadline) {
+        return deadline.share(4, Duration.ZERO).within(LONGEST_WAIT);
+    }
 
     static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
             throws SQLException {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Retention;
-import java.util.function.Function;
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions.SignalMark;
 import io.polylock.spi.Acquisition;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import javax.sql.DataSource;
 
 /**
@@ -37,12 +37,12 @@ public final class JdbcLockBackend implements LockBackend {
     private final OperationExecutor executor;
     private final LeaseOperations leases;
     private final StatementQueue<Acquisition> acquireQueue;
-private final StatementQueue<ReleaseResult> releaseQueue;
-private final JdbcReleaseSignals signals;
+    private final StatementQueue<ReleaseResult> releaseQueue;
+    private final JdbcReleaseSignals signals;
     private final IdleRowCleanup cleanup;
     private final Runnable closeConnections;
     private final String description;
-private final Function<Retention, JdbcLockBackend> withRetention;
+    private final Function<Retention, JdbcLockBackend> withRetention;
     private final List<BackendFeature> features = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -52,7 +52,7 @@ private final Function<Retention, JdbcLockBackend> withRetention;
      * @param server the description of the server in messages
      */
     JdbcLockBackend(ConnectionSource connections, JdbcOptions options, String server, Retention retention) {
-this.withRetention = other -> new JdbcLockBackend(connections, options, server, other);
+        this.withRetention = other -> new JdbcLockBackend(connections, options, server, other);
         this.table = LockTable.of(options.table());
         this.errors = new PostgresErrors(table, server);
         ServerCapabilities capabilities = new ServerCapabilities(table, errors);
@@ -61,8 +61,9 @@ this.withRetention = other -> new JdbcLockBackend(connections, options, server, 
         this.signals = new JdbcReleaseSignals(connections, sql, capabilities, executor, errors);
         this.leases = new LeaseOperations(sql, capabilities, errors);
         this.acquireQueue = executor.acquireQueue(leases::acquireAll);
-this.releaseQueue = executor.releaseQueue((connection, requests, deadline) -> leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
-this.cleanup = new IdleRowCleanup(sql, executor, retention);
+        this.releaseQueue = executor.releaseQueue((connection, requests, deadline) ->
+                leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
+        this.cleanup = new IdleRowCleanup(sql, executor, retention);
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + table;
         features.add(new FencedHandover());
@@ -97,7 +98,8 @@ this.cleanup = new IdleRowCleanup(sql, executor, retention);
         Objects.requireNonNull(options, "options");
         String type = dataSource.getClass().getSimpleName();
         String server = "PostgreSQL (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server, Retention.DEFAULT); }
+        return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server, Retention.DEFAULT);
+    }
 
     /**
      * Returns the same backend with another retention: the time for which the row of a lock, and with it the last fencing token, is kept
@@ -107,7 +109,9 @@ this.cleanup = new IdleRowCleanup(sql, executor, retention);
      * @param retention 1 second to 30 days; 1 hour by default
      * @throws IllegalArgumentException if it is out of this range
      */
-public JdbcLockBackend withRetention(Duration retention) { return withRetention.apply(new Retention(retention)); }
+    public JdbcLockBackend withRetention(Duration retention) {
+        return withRetention.apply(new Retention(retention));
+    }
 
     /**
      * Creates the table if there is none. Only then it needs the right to create a table in the schema.
@@ -125,11 +129,13 @@ public JdbcLockBackend withRetention(Duration retention) { return withRetention.
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        
+
         Optional<SignalMark> before = signals.position(request.name());
-        Acquisition result = acquireQueue.run(request,
-                (connection, deadline) -> leases.acquire(connection, request, deadline));
-        before.ifPresent(signalMark -> signals.answered(request.name(), signalMark)); cleanup.startIfDue(); return result;
+        Acquisition result =
+                acquireQueue.run(request, (connection, deadline) -> leases.acquire(connection, request, deadline));
+        before.ifPresent(signalMark -> signals.answered(request.name(), signalMark));
+        cleanup.startIfDue();
+        return result;
     }
 
     @Override
@@ -142,8 +148,8 @@ public JdbcLockBackend withRetention(Duration retention) { return withRetention.
     @Override
     public Ownership release(LockRequest request) {
         String ownWaiterId = signals.ownWaiterId();
-        ReleaseResult result = releaseQueue.run(request,
-                (connection, deadline) -> leases.release(connection, request, ownWaiterId, deadline));
+        ReleaseResult result = releaseQueue.run(
+                request, (connection, deadline) -> leases.release(connection, request, ownWaiterId, deadline));
         signals.released(request.name(), result);
         return result.ownership();
     }
@@ -157,7 +163,8 @@ public JdbcLockBackend withRetention(Duration retention) { return withRetention.
     public void close() {
         if (closed.compareAndSet(false, true)) {
             signals.close();
-            cleanup.runAtClose(); executor.close();
+            cleanup.runAtClose();
+            executor.close();
             closeConnections.run();
         }
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Retention;
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
@@ -37,7 +37,8 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         JdbcUrl jdbcUrl = JdbcUrl.of(url);
         JdbcOptions options = jdbcUrl.options();
-        Retention retention = jdbcUrl.retention(); boolean createsTable = jdbcUrl.createsTable();
+        Retention retention = jdbcUrl.retention();
+        boolean createsTable = jdbcUrl.createsTable();
         DataSource connections = jdbcUrl.connections();
         RetryingDataSource retrying = new RetryingDataSource(connections);
         HikariDataSource pool = new HikariDataSource(jdbcUrl.pool(retrying));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import java.util.Map;
-import io.polylock.internal.support.Retention;
 import com.zaxxer.hikari.HikariConfig;
+import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -22,7 +22,7 @@ final class JdbcUrl {
     private static final String POOL = PREFIX + "pool";
     private static final String CREATE_TABLE = PREFIX + "createTable";
     private static final String RETENTION = PREFIX + Retention.OPTION;
-private static final Set<String> OPTIONS = new TreeSet<>(Set.of(TABLE, POOL, CREATE_TABLE, RETENTION));
+    private static final Set<String> OPTIONS = new TreeSet<>(Set.of(TABLE, POOL, CREATE_TABLE, RETENTION));
     private static final int DEFAULT_POOL = 8;
     private static final int MAXIMUM_POOL = 256;
     private static final int DEFAULT_CONNECT_SECONDS = 2;
@@ -73,9 +73,12 @@ private static final Set<String> OPTIONS = new TreeSet<>(Set.of(TABLE, POOL, CRE
         return option(TABLE).map(JdbcOptions.DEFAULTS::withTable).orElse(JdbcOptions.DEFAULTS);
     }
 
-    Retention retention() { return Retention.of(option(RETENTION).map(text -> Map.of(Retention.OPTION, text)).orElse(Map.of())); }
+    Retention retention() {
+        return Retention.of(
+                option(RETENTION).map(text -> Map.of(Retention.OPTION, text)).orElse(Map.of()));
+    }
 
-/** Whether the backend creates the table if there is none. */
+    /** Whether the backend creates the table if there is none. */
     boolean createsTable() {
         String text = option(CREATE_TABLE).orElse("false");
         if (!text.equals("true") && !text.equals("false")) {

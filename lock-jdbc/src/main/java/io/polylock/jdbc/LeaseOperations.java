@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import java.util.Collection;
 import static io.polylock.jdbc.JdbcBatchRenewal.texts;
 
 import io.polylock.internal.support.Deadline;
@@ -12,6 +11,7 @@ import io.polylock.spi.Ownership;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -31,8 +31,8 @@ final class LeaseOperations {
     private final NamedStatement handOver;
     private final NamedStatement renew;
     private final NamedStatement release;
-private final NamedStatement acquireAll;
-private final NamedStatement releaseAll;
+    private final NamedStatement acquireAll;
+    private final NamedStatement releaseAll;
 
     LeaseOperations(LockSql sql, ServerCapabilities capabilities, PostgresErrors errors) {
         this.capabilities = capabilities;
@@ -41,7 +41,9 @@ private final NamedStatement releaseAll;
         this.reacquire = NamedStatement.of(sql.reacquire());
         this.handOver = NamedStatement.of(sql.handOver());
         this.renew = NamedStatement.of(sql.renew());
-        this.release = NamedStatement.of(sql.release()); this.acquireAll = NamedStatement.of(sql.acquireAll()); this.releaseAll = NamedStatement.of(sql.releaseAll());
+        this.release = NamedStatement.of(sql.release());
+        this.acquireAll = NamedStatement.of(sql.acquireAll());
+        this.releaseAll = NamedStatement.of(sql.releaseAll());
     }
 
     Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
@@ -93,27 +95,33 @@ private final NamedStatement releaseAll;
     }
 
     /** A {@link StatementQueue.SharedStatement}. */
-Map<String, Acquisition> acquireAll(Connection connection, Collection<LockRequest> requests, Deadline deadline) throws SQLException {
-capabilities.check(connection);
-Map<String, Object> parameters = Map.of(
-"names", texts(requests, request -> request.name().value()),
-"owners", texts(requests, request -> request.owner().value()),
-"labels", texts(requests, LockRequest::label),
-"ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
-"lockTimeout", LockSql.lockTimeout(JdbcBatchRenewal.rowWaitEnd(deadline)));
-return acquireAll.executeByName(connection, parameters, row -> RowReader.acquisition(row).orElseThrow());}
+    Map<String, Acquisition> acquireAll(Connection connection, Collection<LockRequest> requests, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = Map.of(
+                "names", texts(requests, request -> request.name().value()),
+                "owners", texts(requests, request -> request.owner().value()),
+                "labels", texts(requests, LockRequest::label),
+                "ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
+                "lockTimeout", LockSql.lockTimeout(JdbcBatchRenewal.rowWaitEnd(deadline)));
+        return acquireAll.executeByName(
+                connection, parameters, row -> RowReader.acquisition(row).orElseThrow());
+    }
 
-/** A {@link StatementQueue.SharedStatement}. */
-Map<String, ReleaseResult> releaseAll(Connection connection, Collection<LockRequest> requests, String releaser, Deadline deadline) throws SQLException {
-capabilities.check(connection);
-Map<String, Object> parameters = Map.of(
-"names", texts(requests, request -> request.name().value()),
-"keys", texts(requests, JdbcBatchRenewal::key),
-"releaser", releaser,
-"lockTimeout", LockSql.lockTimeout(deadline));
-return releaseAll.executeByName(connection, parameters, RowReader::releaseResult);}
+    /** A {@link StatementQueue.SharedStatement}. */
+    Map<String, ReleaseResult> releaseAll(
+            Connection connection, Collection<LockRequest> requests, String releaser, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = Map.of(
+                "names", texts(requests, request -> request.name().value()),
+                "keys", texts(requests, JdbcBatchRenewal::key),
+                "releaser", releaser,
+                "lockTimeout", LockSql.lockTimeout(deadline));
+        return releaseAll.executeByName(connection, parameters, RowReader::releaseResult);
+    }
 
-/**
+    /**
      * Acquires a lock that this client released last, by a shorter statement. Returns empty, and has changed nothing, if the other
      * statement must decide.
      */

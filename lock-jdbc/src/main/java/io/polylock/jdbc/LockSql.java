@@ -100,7 +100,12 @@ final class LockSql {
                 SELECT name, true AS granted, token, NULL::double precision AS remaining FROM granted
                 UNION ALL SELECT name, false, 0, remaining FROM requested WHERE remaining IS NOT NULL
                 """
-                .formatted(table, SqlFragments.NOW_AS_TOKEN, SqlFragments.remaining("lock"), LAST_TOKEN, SqlFragments.SETTINGS);
+                .formatted(
+                        table,
+                        SqlFragments.NOW_AS_TOKEN,
+                        SqlFragments.remaining("lock"),
+                        LAST_TOKEN,
+                        SqlFragments.SETTINGS);
     }
 
     /**

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import java.util.stream.Collectors;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A statement with named parameters that is parsed once. The operations of each lease use it in place of Jdbi, which parses and maps each
@@ -57,10 +57,13 @@ final class NamedStatement {
     }
 
     /** Executes the statement and returns its rows by their column {@code name}. */
-<T> Map<String, T> executeByName(Connection connection, Map<String, Object> values, Reader<T> reader) throws SQLException {
-return executeForRows(connection, values, row -> Map.entry(row.getString("name"), reader.read(row))).stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));}
+    <T> Map<String, T> executeByName(Connection connection, Map<String, Object> values, Reader<T> reader)
+            throws SQLException {
+        return executeForRows(connection, values, row -> Map.entry(row.getString("name"), reader.read(row))).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
 
-<T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
+    <T> List<T> executeForRows(Connection connection, Map<String, Object> values, Reader<T> reader)
             throws SQLException {
         boolean prefixed = SessionSettings.needsPrefix(connection);
         try (PreparedStatement statement = connection.prepareStatement(prefixed ? prefixedText : text)) {

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.RequestQueue;
-import java.util.concurrent.ExecutorService;
-import io.polylock.internal.support.BatchedRequest;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.RequestQueue;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -16,13 +14,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Runs each operation on its own connection and within its time limit. Uses a worker thread unless the backend's own pool has an idle
@@ -58,8 +57,8 @@ final class OperationExecutor implements AutoCloseable {
     private final Semaphore permits;
     private final Semaphore subscriptionPermits;
     private final int concurrent;
-private final RequestQueue.Shared queues;
-private final ExecutorService workers;
+    private final RequestQueue.Shared queues;
+    private final ExecutorService workers;
     private final ThreadPoolExecutor background;
     private volatile boolean closed;
 
@@ -72,8 +71,9 @@ private final ExecutorService workers;
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = DaemonThreads.onDemand("polylock-jdbc");
-this.queues = new RequestQueue.Shared(new AtomicInteger(concurrent), workers, new BatchedRequest.Store(errors::server, this::noPermitInTime));
-this.background = new ThreadPoolExecutor(
+        this.queues = new RequestQueue.Shared(
+                new AtomicInteger(concurrent), workers, new BatchedRequest.Store(errors::server, this::noPermitInTime));
+        this.background = new ThreadPoolExecutor(
                 BACKGROUND_THREADS,
                 BACKGROUND_THREADS,
                 1,
@@ -84,12 +84,15 @@ this.background = new ThreadPoolExecutor(
     }
 
     <R> StatementQueue<R> acquireQueue(StatementQueue.SharedStatement<R> statement) {
-return new StatementQueue<>(AcquireLimiter.unreserved(concurrent), queues, this::runOnUnreservedConnection, statement);}
+        return new StatementQueue<>(
+                AcquireLimiter.unreserved(concurrent), queues, this::runOnUnreservedConnection, statement);
+    }
 
-<R> StatementQueue<R> releaseQueue(StatementQueue.SharedStatement<R> statement) {
-return new StatementQueue<>(concurrent, queues, this::run, statement);}
+    <R> StatementQueue<R> releaseQueue(StatementQueue.SharedStatement<R> statement) {
+        return new StatementQueue<>(concurrent, queues, this::run, statement);
+    }
 
-/** Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. */
+    /** Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. */
     <T> T runOnUnreservedConnection(Deadline deadline, Operation<T> operation) {
         acquire(() -> acquireLimiter.tryEnter(deadline));
         try {
@@ -186,9 +189,11 @@ return new StatementQueue<>(concurrent, queues, this::run, statement);}
         }
     }
 
-    private LockBackendException noPermitInTime() { return pool.failure().map(errors::noConnection).orElseGet(errors::poolExhausted); }
+    private LockBackendException noPermitInTime() {
+        return pool.failure().map(errors::noConnection).orElseGet(errors::poolExhausted);
+    }
 
-/** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
+    /** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
     private static boolean isVirtual(Thread thread) {
         ThreadGroup group = thread.getThreadGroup();
         return group != null && group.getName().equals("VirtualThreads");

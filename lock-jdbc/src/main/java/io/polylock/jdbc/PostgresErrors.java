@@ -87,9 +87,12 @@ final class PostgresErrors {
      */
     PostgresErrors(LockTable table, String server) {
         this.table = table;
-        this.server = server; }
+        this.server = server;
+    }
 
-String server() { return server; }
+    String server() {
+        return server;
+    }
 
     /** The error for a failure before anything was sent. */
     LockBackendException noConnection(Throwable failure) {

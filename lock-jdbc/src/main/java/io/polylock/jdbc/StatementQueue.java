@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.RequestQueue;
-import java.util.Collection;
-import io.polylock.LockBackendException;
-import io.polylock.internal.support.BatchedRequest;
-import java.util.HashMap;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.Map;
-import io.polylock.LockBackendException.Outcome;
-import java.util.Optional;
 import io.polylock.spi.LockRequest;
-import java.util.List;
-import java.sql.SQLException;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
 /**
  * Lets requests of one kind share a statement, and with it a round trip and a commit, when they would wait for a connection. The shared
  * statement decides only the ordinary cases. A request that it has neither decided nor changed anything for runs alone afterwards, so
@@ -29,7 +31,8 @@ final class StatementQueue<R> {
 
     /** A statement for requests with different names. Returns the results that it has decided, by name. */
     interface SharedStatement<R> {
-        Map<String, R> run(Connection connection, Collection<LockRequest> requests, Deadline deadline) throws SQLException;
+        Map<String, R> run(Connection connection, Collection<LockRequest> requests, Deadline deadline)
+                throws SQLException;
     }
 
     /** {@link OperationExecutor#run} or {@link OperationExecutor#runOnUnreservedConnection}. */
@@ -52,7 +55,11 @@ final class StatementQueue<R> {
         if (!queue.tryEnter()) {
             return queue.add(request, deadline).reply().orElseGet(() -> runner.run(deadline, alone));
         }
-        try { return runner.run(deadline, alone); } finally { queue.leave(); }
+        try {
+            return runner.run(deadline, alone);
+        } finally {
+            queue.leave();
+        }
     }
 
     private void runBatch(List<BatchedRequest<LockRequest, Optional<R>>> batch) {
@@ -63,7 +70,9 @@ final class StatementQueue<R> {
             }
         }
         try {
-            Map<String, R> results = runner.run(BatchedRequest.latestDeadline(batch), (connection, deadline) -> statement.run(connection, claim(byName.values()), deadline));
+            Map<String, R> results = runner.run(
+                    BatchedRequest.latestDeadline(batch),
+                    (connection, deadline) -> statement.run(connection, claim(byName.values()), deadline));
             byName.forEach((name, request) -> request.answered(Optional.ofNullable(results.get(name))));
         } catch (LockBackendException e) {
             for (var request : byName.values()) {
@@ -77,11 +86,16 @@ final class StatementQueue<R> {
     }
 
     private List<LockRequest> claim(Collection<BatchedRequest<LockRequest, Optional<R>>> requests) {
-        return requests.stream().filter(BatchedRequest::claim).map(BatchedRequest::content).toList();
+        return requests.stream()
+                .filter(BatchedRequest::claim)
+                .map(BatchedRequest::content)
+                .toList();
     }
 
     /** A release sends the name twice. */
     private static int bytes(LockRequest request) {
-        return FIXED_BYTES + 2 * request.name().value().getBytes(UTF_8).length + request.label().getBytes(UTF_8).length;
+        return FIXED_BYTES
+                + 2 * request.name().value().getBytes(UTF_8).length
+                + request.label().getBytes(UTF_8).length;
     }
 }

@@ -52,4 +52,8 @@ record Admin(Connection connection) implements AutoCloseable {
             throw new AssertionError(e);
         }
     }
+
+    long number(String sql) {
+        return Long.parseLong(ask(sql));
+    }
 }

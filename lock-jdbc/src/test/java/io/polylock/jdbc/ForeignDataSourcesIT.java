@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.TestRequests.TTL;
 import static io.polylock.servers.testing.TestRequests.contended;
@@ -16,6 +15,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.internal.support.Retention;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.servers.testing.Eventually;
@@ -362,7 +362,10 @@ class ForeignDataSourcesIT {
 
     private static JdbcLockBackend open(HikariDataSource pool) {
         return new JdbcLockBackend(
-                ConnectionSource.ofBackend(pool, pool, Optional::empty), JdbcOptions.DEFAULTS, "PostgreSQL", Retention.DEFAULT);
+                ConnectionSource.ofBackend(pool, pool, Optional::empty),
+                JdbcOptions.DEFAULTS,
+                "PostgreSQL",
+                Retention.DEFAULT);
     }
 
     private static HikariDataSource pool(Consumer<HikariConfig> settings) {

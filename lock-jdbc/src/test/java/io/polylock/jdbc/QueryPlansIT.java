@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Retention;
 import static io.polylock.servers.testing.RecordingSignalListener.watch;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.internal.support.Retention;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.servers.testing.Eventually;

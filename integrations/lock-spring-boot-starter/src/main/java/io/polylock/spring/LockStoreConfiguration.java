@@ -49,11 +49,9 @@ final class LockStoreConfiguration {
         @Bean
         LockStore polylockJdbcStore(
                 ObjectProvider<DataSource> dataSource, LockConnections connections, PolylockProperties properties) {
-            return new LockStore(
-                    "the DataSource with lock-jdbc",
-                    DataSource.class,
-                    () -> JdbcLockBackend.of(
-                            connections.open(dataSource.getObject()), new JdbcOptions(properties.table())));
+            return new LockStore("the DataSource with lock-jdbc", DataSource.class, () -> JdbcLockBackend.of(
+                            connections.open(dataSource.getObject()), new JdbcOptions(properties.table()))
+                    .withRetention(properties.retention()));
         }
     }
 

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
-import io.polylock.LockBackendException.Outcome;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.CountDownLatch;
 import io.polylock.LockBackendException;
-import java.util.Optional;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
+import io.polylock.LockBackendException.Outcome;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
 /**
  * A request that travels with others, with its own deadline and result. Either a batch claims it and writes it, or it is withdrawn and
  * never written. Thread-safe.
@@ -26,10 +27,14 @@ public final class BatchedRequest<C, R> {
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
     private final CompletableFuture<Supplier<R>> result = new CompletableFuture<>();
 
-/** A timed wait for the future would create an exception each time, and a quorum waits in short steps. */
-private final CountDownLatch done = new CountDownLatch(1);
+    /** A timed wait for the future would create an exception each time, and a quorum waits in short steps. */
+    private final CountDownLatch done = new CountDownLatch(1);
 
-    private enum State { WAITING, WRITTEN, WITHDRAWN }
+    private enum State {
+        WAITING,
+        WRITTEN,
+        WITHDRAWN
+    }
 
     /**
      * What messages say about the store.
@@ -47,12 +52,19 @@ private final CountDownLatch done = new CountDownLatch(1);
 
     /** The deadline of a batch, which must not end before any of its requests. */
     public static Deadline latestDeadline(List<? extends BatchedRequest<?, ?>> requests) {
-        return requests.stream().map(BatchedRequest::deadline).reduce((one, other) -> one.nanos() - other.nanos() > 0 ? one : other).orElseThrow();
+        return requests.stream()
+                .map(BatchedRequest::deadline)
+                .reduce((one, other) -> one.nanos() - other.nanos() > 0 ? one : other)
+                .orElseThrow();
     }
 
-    public C content() { return content; }
+    public C content() {
+        return content;
+    }
 
-    public Deadline deadline() { return deadline; }
+    public Deadline deadline() {
+        return deadline;
+    }
 
     /** Returns true if the batch may write the request: it was not withdrawn, and time is left. */
     public boolean claim() {
@@ -63,21 +75,41 @@ private final CountDownLatch done = new CountDownLatch(1);
         return state.compareAndSet(State.WAITING, State.WRITTEN) || isWritten();
     }
 
-    public boolean isWritten() { return state.get() == State.WRITTEN; }
+    public boolean isWritten() {
+        return state.get() == State.WRITTEN;
+    }
 
     /** Sets the reply. The first result of a request counts. */
-    public void answered(R reply) { complete(() -> reply); }
+    public void answered(R reply) {
+        complete(() -> reply);
+    }
 
     /** Sets a failure whose outcome is known to be that of this request. */
-    public void failed(LockBackendException failure) { complete(() -> { throw copyForCaller(failure); }); }
+    public void failed(LockBackendException failure) {
+        complete(() -> {
+            throw copyForCaller(failure);
+        });
+    }
 
     /** Ends the request by a failure of its batch, so that the outcome depends on whether it was written. */
     public void batchFailed(LockBackendException failure) {
         boolean isUnknown = failure.outcome() == Outcome.UNKNOWN;
         String place = store.place.get();
-        withdraw(isUnknown ? new LockBackendException(Outcome.NOT_APPLIED, "the connection to " + place + " was lost before the request was sent", failure) : failure);
+        withdraw(
+                isUnknown
+                        ? new LockBackendException(
+                                Outcome.NOT_APPLIED,
+                                "the connection to " + place + " was lost before the request was sent",
+                                failure)
+                        : failure);
         if (isWritten()) {
-            failed(isUnknown ? failure : new LockBackendException(Outcome.UNKNOWN, failure.getMessage() + "; whether the request was applied is unknown", failure));
+            failed(
+                    isUnknown
+                            ? failure
+                            : new LockBackendException(
+                                    Outcome.UNKNOWN,
+                                    failure.getMessage() + "; whether the request was applied is unknown",
+                                    failure));
         }
     }
 
@@ -102,7 +134,9 @@ private final CountDownLatch done = new CountDownLatch(1);
         return isDone() || deadline.hasPassed() ? Optional.of(reply()) : Optional.empty();
     }
 
-    boolean isDone() { return done.getCount() == 0; }
+    boolean isDone() {
+        return done.getCount() == 0;
+    }
 
     private void await(Deadline end) {
         boolean interrupted = false;
@@ -111,7 +145,8 @@ private final CountDownLatch done = new CountDownLatch(1);
                 boolean unused = done.await(end.remainingNanos(), TimeUnit.NANOSECONDS);
             } catch (InterruptedException e) {
                 interrupted = true;
-                withdraw(new LockBackendException(Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + store.place.get(), e));
+                withdraw(new LockBackendException(
+                        Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + store.place.get(), e));
             }
         }
         if (interrupted) {
@@ -120,19 +155,27 @@ private final CountDownLatch done = new CountDownLatch(1);
     }
 
     private void withdraw(LockBackendException reason) {
-        if (state.compareAndSet(State.WAITING, State.WITHDRAWN)) { failed(reason); }
+        if (state.compareAndSet(State.WAITING, State.WITHDRAWN)) {
+            failed(reason);
+        }
     }
 
-    private void complete(Supplier<R> first) { result.complete(first); done.countDown(); }
+    private void complete(Supplier<R> first) {
+        result.complete(first);
+        done.countDown();
+    }
 
     private LockBackendException noAnswerInTime() {
-        return new LockBackendException(Outcome.UNKNOWN, store.place.get() + " did not answer in time; whether it was applied is unknown");
+        return new LockBackendException(
+                Outcome.UNKNOWN, store.place.get() + " did not answer in time; whether it was applied is unknown");
     }
 
     /** The original has the stack trace of the sender, and may be shared by all requests of a batch. */
     private static LockBackendException copyForCaller(LockBackendException failure) {
         String message = String.valueOf(failure.getMessage());
         Throwable cause = failure.getCause();
-        return cause == null ? new LockBackendException(failure.outcome(), message) : new LockBackendException(failure.outcome(), message, cause);
+        return cause == null
+                ? new LockBackendException(failure.outcome(), message)
+                : new LockBackendException(failure.outcome(), message, cause);
     }
 }

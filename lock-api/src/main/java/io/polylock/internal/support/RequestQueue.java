@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
-import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockBackendException;
-import java.util.function.ToIntFunction;
-import java.util.ArrayList;
+import io.polylock.LockBackendException.Outcome;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 
 /**
  * Lets requests share round trips when there are more of them than connections. Thread-safe.
@@ -35,14 +34,14 @@ public final class RequestQueue<C, R> {
     private static final int CAPACITY = 16_384;
 
     /** A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
-private static final int MOST_BYTES = 32 * 1024;
+    private static final int MOST_BYTES = 32 * 1024;
 
-private final int connections;
-private final Shared shared;
-private final ToIntFunction<C> bytes;
-private final Consumer<List<BatchedRequest<C, R>>> runBatch;
+    private final int connections;
+    private final Shared shared;
+    private final ToIntFunction<C> bytes;
+    private final Consumer<List<BatchedRequest<C, R>>> runBatch;
 
-// guarded by this
+    // guarded by this
     private final Queue<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
     private int onCallerThreads;
     private int inBatches;
@@ -62,10 +61,15 @@ private final Consumer<List<BatchedRequest<C, R>>> runBatch;
      * @param bytes the approximate size of a request on the connection
      * @param runBatch gives each request of a batch its result
      */
-public RequestQueue(int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
-this.connections = connections; this.shared = shared; this.bytes = bytes; this.runBatch = runBatch; }
+    public RequestQueue(
+            int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
+        this.connections = connections;
+        this.shared = shared;
+        this.bytes = bytes;
+        this.runBatch = runBatch;
+    }
 
-/** Returns true if the caller may use a connection itself. It must then call {@link #leave}. */
+    /** Returns true if the caller may use a connection itself. It must then call {@link #leave}. */
     public synchronized boolean tryEnter() {
         // a sender that has not yet taken its batch will need a connection too
         int underWay = onCallerThreads + Math.max(senders, waiting.size() + inBatches);
@@ -90,27 +94,42 @@ this.connections = connections; this.shared = shared; this.bytes = bytes; this.r
      * @throws LockBackendException if the queue is full
      */
     public BatchedRequest<C, R> add(C content, Deadline deadline) {
-BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
-if (!offer(request)) {
-throw new LockBackendException(Outcome.NOT_APPLIED, CAPACITY + " requests already wait for " + shared.store.place().get() + "; limit the number of concurrent calls");}
-startSender();
-return request;}
+        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
+        if (!offer(request)) {
+            throw new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    CAPACITY + " requests already wait for "
+                            + shared.store.place().get() + "; limit the number of concurrent calls");
+        }
+        startSender();
+        return request;
+    }
 
-/** Runs requests in batches on the thread of the caller, past the queue. All have a result afterwards. */
-public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
-List<BatchedRequest<C, R>> requests = contents.stream().map(content -> new BatchedRequest<C, R>(content, deadline, shared.store)).toList();
-for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) { runBatch.accept(takeBatch(unsent)); }
-return requests;}
+    /** Runs requests in batches on the thread of the caller, past the queue. All have a result afterwards. */
+    public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
+        List<BatchedRequest<C, R>> requests = contents.stream()
+                .map(content -> new BatchedRequest<C, R>(content, deadline, shared.store))
+                .toList();
+        for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
+            runBatch.accept(takeBatch(unsent));
+        }
+        return requests;
+    }
 
-/** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
-private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue) {
-List<BatchedRequest<C, R>> taken = new ArrayList<>();
-for (int size = 0; size < MOST_BYTES && !queue.isEmpty(); ) {
-BatchedRequest<C, R> next = queue.remove();
-if (!next.isDone()) { taken.add(next); size += bytes.applyAsInt(next.content()); } }
-return taken;}
+    /** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
+    private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue) {
+        List<BatchedRequest<C, R>> taken = new ArrayList<>();
+        for (int size = 0; size < MOST_BYTES && !queue.isEmpty(); ) {
+            BatchedRequest<C, R> next = queue.remove();
+            if (!next.isDone()) {
+                taken.add(next);
+                size += bytes.applyAsInt(next.content());
+            }
+        }
+        return taken;
+    }
 
-private synchronized boolean offer(BatchedRequest<C, R> request) {
+    private synchronized boolean offer(BatchedRequest<C, R> request) {
         while (!waiting.isEmpty() && waiting.element().isDone()) {
             waiting.remove();
         }
@@ -167,7 +186,12 @@ private synchronized boolean offer(BatchedRequest<C, R> request) {
     private synchronized void senderFailed(Throwable cause) {
         senders--;
         while (senders == 0 && !waiting.isEmpty()) {
-            waiting.remove().batchFailed(new LockBackendException(Outcome.NOT_APPLIED, "no thread could send the request to " + shared.store.place().get(), cause));
+            waiting.remove()
+                    .batchFailed(new LockBackendException(
+                            Outcome.NOT_APPLIED,
+                            "no thread could send the request to "
+                                    + shared.store.place().get(),
+                            cause));
         }
     }
 }

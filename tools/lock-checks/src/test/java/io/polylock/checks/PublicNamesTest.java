@@ -39,7 +39,7 @@ class PublicNamesTest {
     private static final String SENTINEL = "&sentinelUser=u&sentinelPassword=p";
     private static final String QUORUM = "&tokens=unfenced&nodeDeadline=100&maxTtl=60000&maxSkew=50";
     private static final String JDBC =
-            "user=u&password=p&polylock.table=a.b&polylock.pool=2&polylock.createTable=false";
+            "user=u&password=p&polylock.table=a.b&polylock.pool=2&polylock.createTable=false&polylock.retention=60000";
 
     @ParameterizedTest
     @ValueSource(

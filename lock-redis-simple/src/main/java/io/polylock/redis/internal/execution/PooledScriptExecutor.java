@@ -1,22 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import io.polylock.internal.support.BatchedRequest;
-import io.polylock.internal.support.RequestQueue;
-
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.RequestQueue;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -64,10 +60,14 @@ public final class PooledScriptExecutor implements ScriptExecutor {
     public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
-        RequestQueue.Shared shared = new RequestQueue.Shared(new AtomicInteger(limit), senderThreads, new BatchedRequest.Store(pool::place, () -> RedisErrors.queuedTooLong(pool.place())));
-this.acquireQueue = new RequestQueue<>(AcquireLimiter.unreserved(limit), shared, ScriptBatch::bytes, this::runBatch);
-this.holderQueue = new RequestQueue<>(limit, shared, ScriptBatch::bytes, this::runBatch);
-this.replicas = replicas;
+        RequestQueue.Shared shared = new RequestQueue.Shared(
+                new AtomicInteger(limit),
+                senderThreads,
+                new BatchedRequest.Store(pool::place, () -> RedisErrors.queuedTooLong(pool.place())));
+        this.acquireQueue =
+                new RequestQueue<>(AcquireLimiter.unreserved(limit), shared, ScriptBatch::bytes, this::runBatch);
+        this.holderQueue = new RequestQueue<>(limit, shared, ScriptBatch::bytes, this::runBatch);
+        this.replicas = replicas;
     }
 
     @Override
@@ -82,12 +82,20 @@ this.replicas = replicas;
 
     @Override
     public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        return holderQueue.runNow(calls, deadline).stream().map(PooledScriptExecutor::result).toList();}
+        return holderQueue.runNow(calls, deadline).stream()
+                .map(PooledScriptExecutor::result)
+                .toList();
+    }
 
-private static Result result(BatchedRequest<Script.Call, Object> request) {
-try { return new Result.Reply(request.reply()); } catch (LockBackendException e) { return new Result.Failed(e); } }
+    private static Result result(BatchedRequest<Script.Call, Object> request) {
+        try {
+            return new Result.Reply(request.reply());
+        } catch (LockBackendException e) {
+            return new Result.Failed(e);
+        }
+    }
 
-/**
+    /**
      * Runs a script on the node that imports the slot of its keys. The node accepts it only after ASKING, because the slot still
      * belongs to another node. The script is sent after the reply to ASKING: if that is an error, the reply to the script would
      * otherwise stay unread, and the next request on the connection would take it for its own.

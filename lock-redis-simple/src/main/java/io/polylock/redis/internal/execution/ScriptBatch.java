@@ -2,12 +2,11 @@
 package io.polylock.redis.internal.execution;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.polylock.internal.support.BatchedRequest;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.Deadline;
 import io.polylock.redis.internal.connection.RedisConnection;
-import io.polylock.redis.internal.execution.ScriptExecutor.Result;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import java.util.ArrayList;
@@ -16,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisNoScriptException;
@@ -28,11 +26,11 @@ import redis.clients.jedis.exceptions.JedisNoScriptException;
 final class ScriptBatch {
 
     /** The command, the digest of the script and the number of keys, in the protocol of Redis. */
-private static final int COMMAND_BYTES = 72;
+    private static final int COMMAND_BYTES = 72;
 
-private static final int BYTES_AROUND_AN_ARGUMENT = 8;
+    private static final int BYTES_AROUND_AN_ARGUMENT = 8;
 
-private final PooledScriptExecutor executor;
+    private final PooledScriptExecutor executor;
     private final List<BatchedRequest<Script.Call, Object>> requests;
     private final Deadline deadline;
     private final Optional<ReplicaAcknowledgement> replicas;
@@ -40,20 +38,28 @@ private final PooledScriptExecutor executor;
     private Optional<LockBackendException> serverError = Optional.empty();
 
     ScriptBatch(
-            PooledScriptExecutor executor, List<BatchedRequest<Script.Call, Object>> requests, Optional<ReplicaAcknowledgement> replicas) {
+            PooledScriptExecutor executor,
+            List<BatchedRequest<Script.Call, Object>> requests,
+            Optional<ReplicaAcknowledgement> replicas) {
         this.executor = executor;
         this.requests = requests;
         this.deadline = BatchedRequest.latestDeadline(requests);
         this.replicas = replicas;
     }
 
-    static int bytes(Script.Call call) { return COMMAND_BYTES + bytes(call.keys()) + bytes(call.arguments()); }
+    static int bytes(Script.Call call) {
+        return COMMAND_BYTES + bytes(call.keys()) + bytes(call.arguments());
+    }
 
-private static int bytes(List<String> arguments) { int sum = 0;
-for (String argument : arguments) { sum += argument.getBytes(UTF_8).length + BYTES_AROUND_AN_ARGUMENT; }
-return sum; }
+    private static int bytes(List<String> arguments) {
+        int sum = 0;
+        for (String argument : arguments) {
+            sum += argument.getBytes(UTF_8).length + BYTES_AROUND_AN_ARGUMENT;
+        }
+        return sum;
+    }
 
-/** The latest deadline of the requests. */
+    /** The latest deadline of the requests. */
     Deadline deadline() {
         return deadline;
     }
@@ -73,7 +79,8 @@ return sum; }
                 written.add(request);
             }
         }
-        for (List<BatchedRequest<Script.Call, Object>> notCached = readReplies(connection, written); !notCached.isEmpty(); ) {
+        for (List<BatchedRequest<Script.Call, Object>> notCached = readReplies(connection, written);
+                !notCached.isEmpty(); ) {
             notCached = readReplies(connection, sendAgain(connection, notCached));
         }
         awaitReplicas(connection);
@@ -83,7 +90,8 @@ return sum; }
     }
 
     /** Returns the requests whose script the server no longer had. They have not run. */
-    private List<BatchedRequest<Script.Call, Object>> readReplies(RedisConnection connection, List<BatchedRequest<Script.Call, Object>> written) {
+    private List<BatchedRequest<Script.Call, Object>> readReplies(
+            RedisConnection connection, List<BatchedRequest<Script.Call, Object>> written) {
         List<BatchedRequest<Script.Call, Object>> notCached = new ArrayList<>();
         for (BatchedRequest<Script.Call, Object> request : written) {
             try {
@@ -110,7 +118,8 @@ return sum; }
     }
 
     /** Sends the text of each script once, which puts it into the cache for the following requests. */
-    private List<BatchedRequest<Script.Call, Object>> sendAgain(RedisConnection connection, List<BatchedRequest<Script.Call, Object>> notCached) {
+    private List<BatchedRequest<Script.Call, Object>> sendAgain(
+            RedisConnection connection, List<BatchedRequest<Script.Call, Object>> notCached) {
         Set<Script> sentAsText = new HashSet<>();
         List<BatchedRequest<Script.Call, Object>> written = new ArrayList<>();
         for (BatchedRequest<Script.Call, Object> request : notCached) {
