@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.LockName;
 import java.lang.System.Logger.Level;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -22,7 +23,7 @@ final class IdleRowCleanup {
     private static final Duration BATCH_TIME_LIMIT = Duration.ofSeconds(5);
     private static final int BATCH = 1_000;
 
-    /** At the close, no batch begins after this time. */
+    /** At the close, only the batch at the first name begins after this time. */
     private static final Duration CLOSE_BUDGET = Duration.ofMillis(50);
 
     private static final Duration CLOSE_BATCH_TIME_LIMIT = Duration.ofMillis(250);
@@ -32,7 +33,7 @@ final class IdleRowCleanup {
     private final Duration retention;
     private final long periodNanos;
     private final AtomicLong nextNanos;
-    private volatile boolean isUsed;
+    private volatile Optional<String> lastAcquired = Optional.empty();
     private volatile boolean hasStarted;
 
     /**
@@ -54,8 +55,8 @@ final class IdleRowCleanup {
     }
 
     /** Starts a cleanup in the background if one is due and none runs. Called after each acquire, because rows appear only there. */
-    void startIfDue() {
-        isUsed = true;
+    void startIfDue(LockName acquired) {
+        lastAcquired = Optional.of(acquired.value());
         long now = System.nanoTime();
         long next = nextNanos.get();
         if (next - now <= 0 && nextNanos.compareAndSet(next, now + LONGEST_PERIOD.toNanos())) {
@@ -70,11 +71,16 @@ final class IdleRowCleanup {
         }
     }
 
-    /** Cleans for a moment if the backend ends before its first cleanup, because a table may have only short-lived clients. */
+    /**
+     * Cleans for a moment if the backend ends before its first cleanup, because a table may have only short-lived clients. Begins after the
+     * last lock of this client, so that clients with different locks reach different parts of a large table.
+     */
     void runAtClose() {
-        if (isUsed && !hasStarted) {
+        if (lastAcquired.isPresent() && !hasStarted) {
             try {
-                run(retention, Deadline.in(CLOSE_BUDGET), CLOSE_BATCH_TIME_LIMIT);
+                Deadline lastStart = Deadline.in(CLOSE_BUDGET);
+                run(lastAcquired.get(), retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
+                run("", retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
             } catch (LockBackendException e) {
                 SafeLog.log(Level.DEBUG, "the cleanup at the close failed", e);
             }
@@ -83,11 +89,12 @@ final class IdleRowCleanup {
 
     /** Returns the number of deleted rows. */
     long run(Duration unusedFor) {
-        return run(unusedFor, Deadline.in(LONGEST_PERIOD), BATCH_TIME_LIMIT);
+        hasStarted = true;
+        return run("", unusedFor, Deadline.in(LONGEST_PERIOD), BATCH_TIME_LIMIT);
     }
 
-    private long run(Duration unusedFor, Deadline lastStart, Duration batchTimeLimit) {
-        Batch batch = deleteAfter("", unusedFor, batchTimeLimit);
+    private long run(String after, Duration unusedFor, Deadline lastStart, Duration batchTimeLimit) {
+        Batch batch = deleteAfter(after, unusedFor, batchTimeLimit);
         long deleted = batch.deleted();
         while (batch.read() == BATCH && !lastStart.hasPassed()) {
             batch = deleteAfter(batch.lastName(), unusedFor, batchTimeLimit);

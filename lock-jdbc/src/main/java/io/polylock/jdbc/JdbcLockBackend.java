@@ -134,7 +134,7 @@ public final class JdbcLockBackend implements LockBackend {
         Acquisition result =
                 acquireQueue.run(request, (connection, deadline) -> leases.acquire(connection, request, deadline));
         before.ifPresent(signalMark -> signals.answered(request.name(), signalMark));
-        cleanup.startIfDue();
+        cleanup.startIfDue(request.name());
         return result;
     }
 

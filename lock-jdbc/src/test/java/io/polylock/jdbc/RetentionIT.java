@@ -44,6 +44,24 @@ class RetentionIT {
         }
     }
 
+    @Test
+    void aShortLivedClientReachesIdleRowsBehindManyThatAreInUse() {
+        try (PostgresServer server = PostgresServer.start();
+                Admin admin = Admin.of(server)) {
+            open(server.url() + "&polylock.createTable=true").close();
+            admin.run(
+                    "INSERT INTO public.polylock SELECT 'a' || n, NULL, '', 1, now(), now() FROM generate_series(1, 100000) AS n");
+            admin.run("INSERT INTO public.polylock VALUES ('z', NULL, 'idle', 1, now(), now() - interval '2h')");
+
+            until(LONG, () -> {
+                try (LockBackend job = open(server.url())) {
+                    job.tryAcquire(fresh("job").withAnswerWithin(LONG));
+                }
+                return admin.number("SELECT count(*) FROM public.polylock WHERE name = 'z'") == 0;
+            });
+        }
+    }
+
     private static LockBackend open(String url) {
         return LockBackend.open(BackendUrl.parse(url));
     }
