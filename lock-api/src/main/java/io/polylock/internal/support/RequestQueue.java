@@ -165,6 +165,12 @@ public final class RequestQueue<C, R> {
         shared.freeConnections.decrementAndGet();
         try {
             runBatch.accept(batch);
+        } catch (RuntimeException | Error e) {
+            var failure = new LockBackendException(
+                    Outcome.UNKNOWN,
+                    "a batch of requests to " + shared.store.place().get() + " failed",
+                    e);
+            batch.forEach(request -> request.batchFailed(failure));
         } finally {
             shared.freeConnections.incrementAndGet();
             synchronized (this) {
