@@ -18,7 +18,7 @@ import java.util.function.Function;
 
 /**
  * Runs a body that returns a stage when a lock is acquired, and releases the lock when the stage has completed. The
- * result completes after the release. If the application completes the result itself, the wait ends. Only
+ * result completes after the release, unless that finds no free thread in time. If the application completes the result itself, the wait ends. Only
  * {@code cancel} also cancels the stage, because a cancelled stage frees the lock although its work may run on. Thread-safe.
  */
 final class AsyncCall<T> {

@@ -115,7 +115,7 @@ public final class Engine {
         managerLifecycle.callStarted(runningCall);
         try {
             Waiter waiter = new Waiter(name, options, clock.nanoTime(), wait, pause::wake);
-            waiter.continuesAfter(timeOfEarlierLocks);
+            waiter.continuesAfter(timeOfEarlierLocks, answerWithin);
             return new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter)
                     .acquire(pause, leastFirstTimeLimit);
         } finally {

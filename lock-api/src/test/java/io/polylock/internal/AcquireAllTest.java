@@ -256,15 +256,7 @@ class AcquireAllTest {
     @Test
     void aCallWhoseFirstLockHasUsedUpTheWaitTimesOutInsteadOfBlamingTheStore() throws Exception {
         engineFixture.acquireByOtherClient(Duration.ofMillis(990));
-        engineFixture.backend.onAcquire(step -> {
-            LockRequest request =
-                    ScriptedBackend.last(engineFixture.backend.acquires).request();
-            if (request.name().value().equals("second")) {
-                engineFixture.blockFor(request.answerWithin());
-                throw ScriptedBackend.noAnswer();
-            }
-            return step.get();
-        });
+        answerNoRequestFor("second");
 
         assertThat(engineFixture.failureOf(() ->
                         engineFixture.manager.acquireAll(List.of(EngineFixture.NAME, "second"), Duration.ofSeconds(1))))
@@ -272,5 +264,27 @@ class AcquireAllTest {
         assertThat(engineFixture.failureOf(
                         () -> engineFixture.manager.acquireAll(List.of("free", "second"), Duration.ofSeconds(1))))
                 .isInstanceOf(LockBackendException.class);
+    }
+
+    @Test
+    void aStoreThatIsSilentForALargePartOfTheWaitIsAFailure() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofMillis(1_600));
+        answerNoRequestFor("second");
+
+        assertThat(engineFixture.failureOf(() ->
+                        engineFixture.manager.acquireAll(List.of(EngineFixture.NAME, "second"), Duration.ofSeconds(3))))
+                .isInstanceOf(LockBackendException.class);
+    }
+
+    private void answerNoRequestFor(String name) {
+        engineFixture.backend.onAcquire(step -> {
+            LockRequest request =
+                    ScriptedBackend.last(engineFixture.backend.acquires).request();
+            if (request.name().value().equals(name)) {
+                engineFixture.blockFor(request.answerWithin());
+                throw ScriptedBackend.noAnswer();
+            }
+            return step.get();
+        });
     }
 }

@@ -74,8 +74,8 @@ final class TimeoutReason {
             return new LockBackendException(
                     failure.get().outcome(),
                     "lock '" + name + "': the wait ended after " + waited
-                            + ", which was shorter than a round trip to the store; wait longer, or use tryAcquire(), "
-                            + "whose request has the full time limit ("
+                            + " without an answer: the store hangs, or the wait was shorter than a round trip; wait longer, "
+                            + "or use tryAcquire(), whose request has the full time limit ("
                             + failure.get().getMessage() + ")",
                     failure.get());
         }

@@ -34,7 +34,7 @@ public final class Waiter {
     boolean hasAsked;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
-    private long earlierNanos;
+    private boolean startedLate;
     private boolean finalCheckPlanned;
     private long finalCheckNanos;
 
@@ -64,14 +64,18 @@ public final class Waiter {
         return waitNanos == 0;
     }
 
-    /** Records the time that the same call has spent on other locks. Must be called before the waiter joins a queue. */
-    public void continuesAfter(Duration earlier) {
-        earlierNanos = earlier.toNanos();
+    /**
+     * Records the time that the same call has spent on other locks. Must be called before the waiter joins a queue.
+     *
+     * @param answerWithin the usual time limit of a request
+     */
+    public void continuesAfter(Duration earlier, Duration answerWithin) {
+        startedLate = earlier.toNanos() > waitNanos && waitNanos < answerWithin.toNanos() / 2;
     }
 
-    /** Returns whether other locks have used most of the time of the call. */
+    /** Returns whether other locks have used most of the wait, and left too little of it to blame a store that does not answer. */
     boolean startedLate() {
-        return earlierNanos > waitNanos;
+        return startedLate;
     }
 
     public long waitedNanos(long nowNanos) {
