@@ -58,7 +58,7 @@ final class QuorumInspection implements Inspection {
             }
             if (pause > Math.min(LONGEST_PAUSE_NANOS, lastStart.remainingNanos())) {
                 throw quorum.unavailable(
-                        "whether lock '" + name + "' is held is unknown: some nodes have it, and a holder",
+                        "whether lock '" + name + "' is held is unknown: some nodes may have it, and a holder",
                         0,
                         failures);
             }
@@ -90,7 +90,7 @@ final class QuorumInspection implements Inspection {
         if (count.isUnknown()) {
             throw quorum.unavailable(
                     "lock '" + name
-                            + "' was revoked, but whether it was held is unknown: some nodes had it, and a holder",
+                            + "' was revoked, but whether it was held is unknown: some nodes may have had it, and a holder",
                     applied,
                     failures);
         }
@@ -212,9 +212,11 @@ final class QuorumInspection implements Inspection {
         return new HolderCount(quorum, query.answers());
     }
 
-    /** If a minority has the lock, nodes that have lost their data may have been the rest of its majority. */
+    /** If a minority has the lock or does not answer, nodes that have lost their data may have been the rest of its majority. */
     private void disregardNewNodes(HolderCount count, Deadline deadline, NodeFailures failures) {
-        for (QuorumNode node : count.isHeldOnAnyNode() ? count.reportingNodes() : List.<QuorumNode>of()) {
+        boolean mayBeHeld = count.isHeldOnAnyNode()
+                || count.reportingNodes().size() < quorum.nodes().size();
+        for (QuorumNode node : mayBeHeld ? count.reportingNodes() : List.<QuorumNode>of()) {
             try {
                 if (count.isFree()) {
                     node.backend().feature(QuorumMember.class).ifPresent(member -> requireOldData(member, deadline));

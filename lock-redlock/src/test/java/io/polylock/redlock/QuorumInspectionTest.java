@@ -82,6 +82,15 @@ class QuorumInspectionTest {
     }
 
     @Test
+    void aLockIsNotFreeIfOneNodeIsDownAndTheOthersMayHaveForgottenIt() {
+        hold(lease, 1);
+        stores.get(0).setNetwork(Network.REFUSES);
+
+        assertThat(failure(() -> inspection.inspect(lease.name(), ANSWER_WITHIN)))
+                .hasMessageContaining("lost its data");
+    }
+
+    @Test
     void aRevocationOnAMinorityMayHaveEndedTheLease() {
         hold(lease, 2);
         stores.subList(1, 3).forEach(store -> store.setNetwork(Network.REFUSES));
