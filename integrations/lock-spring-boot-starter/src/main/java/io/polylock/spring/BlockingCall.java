@@ -73,6 +73,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         };
         thread.add(acquired);
         if (call.method().releaseAfter() == ReleaseAfter.CALLER_TRANSACTION && transactions.postpone(release)) {
+            transactions.refreshEntities(call);
             return thread.run(call, all);
         }
         Object result;

@@ -28,6 +28,12 @@ final class EntityManagers {
         }
     }
 
+    static boolean haveEntities() {
+        return open(ofThread())
+                .flatMap(entityManager -> hibernate(entityManager).stream())
+                .anyMatch(HibernateSession::hasEntities);
+    }
+
     /** Returns true if the commit would begin with a flush. */
     static boolean flushAtCommit() {
         return open(ofThread().filter(EntityManagerHolder::isSynchronizedWithTransaction))

@@ -29,6 +29,10 @@ record HibernateSession(SessionImplementor session) {
                 : Optional.empty();
     }
 
+    boolean hasEntities() {
+        return session.getPersistenceContextInternal().getNumberOfManagedEntities() > 0;
+    }
+
     boolean flushesAtCommit() {
         return session.getHibernateFlushMode() != FlushMode.MANUAL;
     }

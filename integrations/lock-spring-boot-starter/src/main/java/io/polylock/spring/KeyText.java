@@ -3,6 +3,8 @@ package io.polylock.spring;
 
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -21,7 +23,7 @@ import org.springframework.util.ClassUtils;
  * @param key describes the expression in messages
  * @param classes tells a class name from other text before an at sign, as in a mail address
  */
-record KeyText(String key, ResourceLoader classes) implements MethodResolver {
+record KeyText(String key, ResourceLoader classes, OneTimeWarnings warnings) implements MethodResolver {
 
     /** What {@link Object#toString()} returns for an array, a generated class, or the class in the group. */
     private static final Pattern IDENTITY = Pattern.compile(
@@ -29,6 +31,8 @@ record KeyText(String key, ResourceLoader classes) implements MethodResolver {
 
     /** The manager refuses longer text as a name, so it needs no search. */
     private static final int LONGEST_NAME = 2 * 255;
+
+    private static final Set<String> HASH_METHODS = Set.of("hashCode", "deepHashCode", "hash", "identityHashCode");
 
     String of(@Nullable Object value) {
         String text = value instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : String.valueOf(value);
@@ -64,6 +68,12 @@ record KeyText(String key, ResourceLoader classes) implements MethodResolver {
                 && arguments.isEmpty()
                 && (target instanceof Enum || declarerOf(name, target) == Object.class)) {
             throw identityHash("hashCode() of a " + target.getClass().getSimpleName());
+        }
+        boolean hasStableHash = target instanceof String || target instanceof Number || target instanceof UUID;
+        if (HASH_METHODS.contains(name) && !hasStableHash) {
+            warnings.warn(
+                    key + " calls " + name + "(), whose result differs between processes if it includes an enum or an"
+                            + " object without a hashCode method: use the values themselves");
         }
         return null;
     }

@@ -54,7 +54,8 @@ final class LockKey {
         this.declaration = declaration;
         this.expression = PARSER.parseRaw(expression);
         this.beans = new BeanFactoryResolver(beans);
-        this.text = new KeyText(toString(), new DefaultResourceLoader(beans.getBeanClassLoader()));
+        this.text =
+                new KeyText(toString(), new DefaultResourceLoader(beans.getBeanClassLoader()), new OneTimeWarnings());
         Method method = declaration.method();
         this.parameterCount = method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
         // An implementation may rename the parameters of its interface. Its own names have priority.

@@ -20,6 +20,7 @@ final class LockPool extends HikariDataSource {
 
     private final DataSource application;
     private final AtomicReference<String> lastUser;
+    private final OneTimeWarnings warnings = new OneTimeWarnings();
 
     LockPool(DataSource application, int size) {
         this.application = application;
@@ -49,7 +50,10 @@ final class LockPool extends HikariDataSource {
     @Override
     public Connection getConnection() throws SQLException {
         if (!Objects.equals(behind(application).getJdbcUrl(), getJdbcUrl())) {
-            return application.getConnection(); // The locks must follow the application to another database.
+            warnings.warn(
+                    "Polylock shares the DataSource, because its URL has changed and the locks must follow it. Locks"
+                            + " fail while transactions use all connections: restart the application");
+            return application.getConnection();
         }
         String user = getUsername();
         if (!Objects.equals(lastUser.getAndSet(user), user)) {

@@ -22,6 +22,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.CollectionUtils;
 
 /** Looks for {@link Locked} methods whose calls would not pass the advisor. Runs after Spring has created the proxy. */
@@ -53,7 +54,8 @@ final class LockedBeanPostProcessor implements BeanPostProcessor {
     public Object postProcessBeforeInitialization(Object bean, String name) {
         for (LockedDeclaration declaration : methods.in(bean.getClass()).values()) {
             Method method = declaration.method();
-            if (CALLBACK_ANNOTATIONS.stream().anyMatch(MergedAnnotations.from(method)::isPresent)
+            if (CALLBACK_ANNOTATIONS.stream()
+                            .anyMatch(MergedAnnotations.from(method, SearchStrategy.SUPERCLASS)::isPresent)
                     || (method.getParameterCount() == 0
                             && callbackNames(bean, name).contains(method.getName()))) {
                 throw declaration.noEffect(

@@ -43,8 +43,16 @@ final class SpringTransactions implements Transactions {
 
     @Override
     public void refreshEntities(LockedCall call) {
-        if (HAS_JPA && !TransactionSynchronizationManager.isActualTransactionActive()) {
+        if (!HAS_JPA) {
+            return;
+        }
+        if (!TransactionSynchronizationManager.isActualTransactionActive()) {
             EntityManagers.refresh(call, warnings);
+        } else if (call.method().releaseAfter() == ReleaseAfter.CALLER_TRANSACTION && EntityManagers.haveEntities()) {
+            warnings.warn(
+                    call.method() + " runs in the transaction of its caller, whose entities were loaded before the lock"
+                            + " and may be outdated: put @Locked on the method that begins the transaction, and set"
+                            + " spring.jpa.open-in-view=false if the request loads entities before it");
         }
     }
 }

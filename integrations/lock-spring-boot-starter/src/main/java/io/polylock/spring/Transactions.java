@@ -10,6 +10,6 @@ interface Transactions {
     /** Lets the transaction run the release when it has ended. Returns false if there is no transaction. */
     boolean postpone(Runnable release);
 
-    /** Reads entities again that the thread has loaded before it had the lock of this call. */
+    /** Reads entities again that the thread has loaded before it had the lock of this call. Within a transaction it only warns. */
     default void refreshEntities(LockedCall call) {}
 }

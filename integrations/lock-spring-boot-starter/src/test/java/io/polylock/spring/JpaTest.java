@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -40,6 +43,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Locked transactions with Hibernate, an entity manager that is open as in a web request, and the application's own transaction manager. */
 class JpaTest {
@@ -229,6 +233,18 @@ class JpaTest {
                 .withMessageContaining("spring.jpa.open-in-view=false");
         assertThat(balances()).containsExactly(100L, 0L);
         assertThat(CONTEXT.getBean(LockManager.class).holder("accounts")).isEmpty();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsIfTheTransactionOfTheCallerHasEntitiesFromBeforeTheLock(CapturedOutput log) {
+        TransactionTemplate caller = new TransactionTemplate(CONTEXT.getBean(JpaTransactionManager.class));
+        caller.executeWithoutResult(status -> bank.run(() -> {}));
+        assertThat(log).doesNotContain("transaction of its caller");
+
+        account(1);
+        caller.executeWithoutResult(status -> bank.run(() -> {}));
+        assertThat(log).contains("transaction of its caller", "spring.jpa.open-in-view=false");
     }
 
     @Test

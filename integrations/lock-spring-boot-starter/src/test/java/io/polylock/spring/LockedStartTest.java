@@ -190,6 +190,17 @@ class LockedStartTest {
         }
     }
 
+    static class Initialized {
+        @PostConstruct
+        public void refused() {}
+    }
+
+    static class OverriddenCallback extends Initialized {
+        @Locked("a")
+        @Override
+        public void refused() {}
+    }
+
     static class BeforeDestruction {
         @Locked("a")
         @PreDestroy
@@ -245,6 +256,7 @@ class LockedStartTest {
                 Arguments.of(JoinedTransaction.class, "REQUIRES_NEW"),
                 Arguments.of(TwoAnnotations.class, "keep one"),
                 Arguments.of(AfterConstruction.class, "without the proxy"),
+                Arguments.of(OverriddenCallback.class, "without the proxy"),
                 Arguments.of(BeforeDestruction.class, "without the proxy"),
                 Arguments.of(PrivateMethod.class, "remove 'private' from the method"),
                 Arguments.of(FinalMethod.class, "remove 'final' from the method"),

@@ -24,7 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 
@@ -227,6 +230,16 @@ class LockedTest {
         assertThat(shop.byPart(new byte[] {1, 2}).lockName()).isEqualTo("orders/x1,2y");
         assertThat(shop.byOptionalPart(null).lockName()).isEqualTo("orders/null:false");
         assertThat(shop.byHash("a").lockName()).isEqualTo("orders/97");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfAHashThatMayIncludeAnIdentityHash(CapturedOutput log) {
+        shop.byHash("a");
+        assertThat(log).doesNotContain("calls hashCode()");
+
+        shop.byHash(new Box(IfLocked.SKIP));
+        assertThat(log).contains("calls hashCode()", "differs between processes");
     }
 
     @Test
