@@ -63,7 +63,7 @@ class DocumentationTest {
         assertThat(attributes).hasSize(8).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
 
         List<String> properties = properties();
-        assertThat(properties).hasSize(11).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
+        assertThat(properties).hasSize(12).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
     }
 
     private static String page() throws IOException {
