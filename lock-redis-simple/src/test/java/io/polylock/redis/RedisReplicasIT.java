@@ -5,6 +5,7 @@ import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -65,7 +66,7 @@ class RedisReplicasIT {
             long token = token(inAFailoverToALaggingReplica(() -> backend.tryAcquire(held)));
 
             // two owners have a lease now; only the order of their fencing tokens protects their data
-            assertThat(token(answered(() -> backend.tryAcquire(fresh(NAME))))).isGreaterThan(token);
+            assertThat(granted(backend, fresh(NAME))).isGreaterThan(token);
         }
     }
 
@@ -79,7 +80,7 @@ class RedisReplicasIT {
                 return refused;
             });
 
-            token(answered(() -> plain.tryAcquire(fresh(NAME)))); // the lost grant was not returned to a caller
+            granted(plain, fresh(NAME)); // the lost grant was not returned to a caller
         }
     }
 

@@ -8,6 +8,7 @@ import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -268,7 +269,7 @@ class RedisSentinelIT {
 
         changePlaces();
 
-        token(answered(() -> backend.tryAcquire(fresh(NAME))));
+        granted(backend, fresh(NAME));
     }
 
     /** It names a server that it made the master in its own part of the network. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -40,7 +40,7 @@ class CompanionExpiryIT {
         server = RedisServer.start();
         redis = new Jedis(server.host(), server.port());
         backend = new RedissonFixture().open(server.url());
-        token(answered(() -> backend.tryAcquire(fresh("connected"))));
+        granted(backend, fresh("connected"));
     }
 
     @AfterAll

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.fresh;
-import static io.polylock.servers.testing.TestRequests.token;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.LogCapture;
@@ -40,7 +39,7 @@ class EvictionCheckIT {
         try (RedisServer server = RedisServer.start(options);
                 LockBackend backend = new RedissonFixture().open(server.url() + "?pool=1")) {
             for (String name : List.of("one", "two", "three")) {
-                token(answered(() -> backend.tryAcquire(fresh(name))));
+                granted(backend, fresh(name));
             }
         }
     }

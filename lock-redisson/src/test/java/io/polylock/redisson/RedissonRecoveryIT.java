@@ -2,9 +2,9 @@
 package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static io.polylock.servers.testing.TestRequests.withTtl;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,7 +53,7 @@ class RedissonRecoveryIT {
         config.useSingleServer().setAddress(balancer.url()).setConnectionMinimumIdleSize(CONNECTIONS);
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
-        token(answered(() -> backend.tryAcquire(fresh("connected"))));
+        granted(backend, fresh("connected"));
         until(LIMIT, () -> operator.clientList().contains("cmd=info")); // the check of the eviction policy has ended
     }
 

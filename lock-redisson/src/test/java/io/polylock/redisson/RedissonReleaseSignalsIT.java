@@ -3,9 +3,9 @@ package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.RecordingSignalListener.watch;
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -159,7 +159,7 @@ class RedissonReleaseSignalsIT {
 
     private static LockBackend connected(String url) {
         LockBackend backend = new RedissonFixture().open(url);
-        token(answered(() -> backend.tryAcquire(fresh("connected"))));
+        granted(backend, fresh("connected"));
         return backend;
     }
 

@@ -8,8 +8,8 @@ import static io.polylock.redisson.Format1Client.OWNER;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.StoredFormatScenario.HOUR;
 import static io.polylock.servers.testing.StoredFormatScenario.assertAnHour;
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -67,7 +67,7 @@ class StoredFormatIT {
         redis = RedisClient.create(server.host(), server.port());
         format1 = new Format1Client(redis);
         backend = new RedissonFixture().open(server.url());
-        token(answered(() -> backend.tryAcquire(fresh("connected"))));
+        granted(backend, fresh("connected"));
     }
 
     @AfterAll

@@ -4,6 +4,7 @@ package io.polylock.servers.testing;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -61,6 +62,11 @@ public final class TestRequests {
             return e;
         }
         throw new AssertionError("expected a LockBackendException but the request was answered");
+    }
+
+    /** Acquires a free lock with as many attempts as it takes. All have one owner, because an unanswered one may have got the lock. */
+    public static long granted(LockBackend backend, LockRequest request) {
+        return token(answered(() -> backend.tryAcquire(request)));
     }
 
     /** Repeats a request until it is answered. A refusal fails at once, because repeating does not help. */
