@@ -11,13 +11,15 @@ import java.util.regex.Pattern;
 
 /**
  * A reader for any protocol. It treats bytes as a request that concerns a lock if they complete the name of a lock of the tests, which
- * is {@code tck/} and a UUID. The slash may be escaped, as in a URL or in JSON, and characters may have two bytes.
+ * is {@code tck/} and a UUID. The slash may be escaped, as in a URL or in JSON, and characters may have two bytes. The name
+ * may also be written in hexadecimal digits, as an SQL driver writes bytes.
  */
 final class LockNameReader implements RequestReader {
 
-    private static final Pattern NAME =
-            Pattern.compile("tck.{1,3}[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", Pattern.DOTALL);
-    private static final int LONGEST_NAME = "tck%2F".length() + 36;
+    private static final String AS_TEXT = "tck.{1,3}[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+    private static final String AS_HEXADECIMAL = "(?i:74636b2f(3[0-9]|6[1-6]|2d){36})";
+    private static final Pattern NAME = Pattern.compile(AS_TEXT + "|" + AS_HEXADECIMAL, Pattern.DOTALL);
+    private static final int LONGEST_NAME = 2 * ("tck/".length() + 36);
     private static final int CHUNK = 8_192;
 
     private final byte[] chunk = new byte[CHUNK];

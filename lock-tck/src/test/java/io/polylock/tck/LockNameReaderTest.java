@@ -9,6 +9,7 @@ import io.polylock.tck.RequestReader.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.HexFormat;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,17 @@ class LockNameReaderTest {
                 .isEqualTo(Kind.UPKEEP);
         assertThat(read(uuid.substring(20).getBytes(ISO_8859_1))).isEqualTo(Kind.WORK);
         assertThat(read(" x".getBytes(ISO_8859_1))).isEqualTo(Kind.UPKEEP);
+    }
+
+    @Test
+    void aNameInHexadecimalDigitsIsWorkAlsoInPieces() throws IOException {
+        byte[] name = ("tck/" + uuid).getBytes(ISO_8859_1);
+        String upper = HexFormat.of().withUpperCase().formatHex(name);
+
+        assertThat(read(("x'" + HexFormat.of().formatHex(name) + "'").getBytes(ISO_8859_1)))
+                .isEqualTo(Kind.WORK);
+        assertThat(read(("0x" + upper.substring(0, 79)).getBytes(ISO_8859_1))).isEqualTo(Kind.UPKEEP);
+        assertThat(read(upper.substring(79).getBytes(ISO_8859_1))).isEqualTo(Kind.WORK);
     }
 
     @Test
