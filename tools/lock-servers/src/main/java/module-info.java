@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * Starts real Redis and PostgreSQL servers for tests, the demo and benchmarks, and breaks them on demand. No released
- * module depends on it.
+ * Starts real Redis, PostgreSQL, MariaDB and MySQL servers for tests, the demo and benchmarks, and breaks them on demand.
+ * No released module depends on it.
  */
 module io.polylock.servers {
     // has the redis-server binaries as resources; its classes are not used

@@ -48,6 +48,11 @@ record ClockPreload(Path library, String binary) {
         return forBinary(PostgresHome.program(home, "postgres").toString());
     }
 
+    /** Compiles the library for a MariaDB or MySQL. Empty if that is impossible. */
+    static Optional<ClockPreload> forMySql(MySqlHome home) {
+        return forBinary(home.server().toString());
+    }
+
     private static synchronized Optional<ClockPreload> forBinary(String binary) {
         return BY_BINARY.computeIfAbsent(binary, ClockPreload::search);
     }

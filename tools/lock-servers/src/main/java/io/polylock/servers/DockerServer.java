@@ -18,6 +18,10 @@ final class DockerServer implements LockServer {
 
     private static final String POSTGRES = "postgres:16-alpine";
     private static final int POSTGRES_PORT = 5432;
+
+    private static final String MARIADB = "mariadb:11.4";
+    private static final int MARIADB_PORT = 3306;
+
     private static final String PASSWORD = "polylock";
 
     private final GenericContainer<?> container;
@@ -57,6 +61,25 @@ final class DockerServer implements LockServer {
                     POSTGRES,
                     "jdbc:postgresql://" + address(container, POSTGRES_PORT) + "/postgres?user=postgres&password="
                             + PASSWORD);
+        });
+    }
+
+    /** Starts MariaDB in a container, if the setting asks for it. */
+    static Optional<LockServer> mariaDb() {
+        return wanted(() -> {
+            MySqlDriver driver = MySqlDriver.configured();
+            GenericContainer<?> container = new GenericContainer<>(MARIADB)
+                    .withExposedPorts(MARIADB_PORT)
+                    .withEnv("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
+                    .withEnv("MARIADB_DATABASE", MySqlTemplate.NAME)
+                    .withEnv("MARIADB_USER", MySqlTemplate.NAME)
+                    .withEnv("MARIADB_PASSWORD", PASSWORD)
+                    .withCommand(MySqlProcess.MAX_CONNECTIONS)
+                    // the image starts the server twice: first without network, to create the database
+                    .waitingFor(Wait.forLogMessage(".*ready for connections.*\\s", 2));
+            start(container, MARIADB);
+            return new DockerServer(
+                    container, MARIADB, driver.url(address(container, MARIADB_PORT), MySqlTemplate.NAME, PASSWORD));
         });
     }
 

@@ -17,6 +17,11 @@ record ExternalServer(String url) implements LockServer {
         return named(Setting.POSTGRES_URL, "jdbc:postgresql:");
     }
 
+    /** The MariaDB or MySQL server in the setting {@code POLYLOCK_MYSQL_URL}. */
+    static Optional<LockServer> mysql() {
+        return named(Setting.MYSQL_URL, "jdbc:mariadb:", "jdbc:mysql:");
+    }
+
     private static Optional<LockServer> named(Setting setting, String... starts) {
         return setting.value().map(url -> {
             if (Arrays.stream(starts).noneMatch(url::startsWith)) {

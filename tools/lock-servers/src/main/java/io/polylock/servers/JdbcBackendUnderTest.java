@@ -5,11 +5,10 @@ import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
 
 /**
- * Opens clients of the backend that {@link PostgresFaults} tests. Its locks must be the rows of the table {@code
- * public.polylock}, with the columns {@code name}, {@code owner}, {@code label}, {@code token}, {@code acquired_at} and
- * {@code expires_at}.
+ * Opens clients of the backend that {@link PostgresFaults} or {@link MySqlFaults} tests. Its locks must be the rows of
+ * the table that these classes describe.
  */
-public interface PostgresBackendUnderTest {
+public interface JdbcBackendUnderTest {
 
     /** Opens a client of the server at a URL. */
     LockBackend open(String url);

@@ -3,10 +3,18 @@ package io.polylock.servers;
 
 /**
  * A server for locks. This interface offers only its URL. A server that this JVM has started, and that tests may
- * therefore break, is a {@link RedisServer}, a {@link RedisCluster} or a {@link PostgresServer}.
+ * therefore break, is a {@link RedisServer}, a {@link RedisCluster}, a {@link PostgresServer} or a
+ * {@link MySqlServer}.
  */
 public sealed interface LockServer extends AutoCloseable
-        permits RedisServer, RedisCluster, RedisSentinels, RedisQuorum, PostgresServer, DockerServer, ExternalServer {
+        permits RedisServer,
+                RedisCluster,
+                RedisSentinels,
+                RedisQuorum,
+                PostgresServer,
+                MySqlServer,
+                DockerServer,
+                ExternalServer {
 
     /** The URL for clients, with the password if there is one. */
     String url();

@@ -3,19 +3,18 @@ package io.polylock.servers;
 
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
-import io.polylock.tck.FaultProxy;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 
 /**
  * Implements the faults of the test kit for a PostgreSQL server that this JVM has started. Flushing prepared statements
  * is not offered, because only their own session can drop them. Moving the clock is offered if there is a C compiler.
+ *
+ * <p>The locks must be the rows of the table {@code public.polylock}, with the columns {@code name}, {@code owner},
+ * {@code label}, {@code token}, {@code acquired_at} and {@code expires_at}.
  */
-public final class PostgresFaults implements FaultInjector {
+public final class PostgresFaults extends DatabaseFaults {
 
     private static final String AGE =
             """
@@ -34,16 +33,15 @@ public final class PostgresFaults implements FaultInjector {
     private static final String SOON = "now() + interval '1 minute'";
 
     private final PostgresServer server;
-    private final PostgresBackendUnderTest backend;
-    private final PostgresRefusals refusals;
-    private final FaultInjector connectionFaults;
 
-    private PostgresFaults(PostgresServer server, PostgresBackendUnderTest backend) {
+    private PostgresFaults(PostgresServer server, JdbcBackendUnderTest backend) {
+        super(
+                server.lifecycle(),
+                server::urlAt,
+                () -> ServerProxy.to(server),
+                new RefusalStates(server.admin(), server::terminateBackends),
+                backend);
         this.server = server;
-        this.backend = backend;
-        this.connectionFaults =
-                FaultProxy.faults(() -> ServerProxy.to(server).faults(), port -> backend.open(server.urlAt(port)));
-        this.refusals = new PostgresRefusals(server);
     }
 
     /**
@@ -68,38 +66,9 @@ public final class PostgresFaults implements FaultInjector {
      * Creates the faults for a server of {@link #serverForTests()}, and the table on it. Offers no fault for a server
      * that this JVM has not started, because others may use it.
      */
-    public static FaultInjector on(LockServer server, PostgresBackendUnderTest backend) {
+    public static FaultInjector on(LockServer server, JdbcBackendUnderTest backend) {
         backend.createTable(server.url());
         return server instanceof PostgresServer own ? new PostgresFaults(own, backend) : FaultInjector.NONE;
-    }
-
-    @Override
-    public void pause() {
-        server.pause();
-    }
-
-    @Override
-    public void resume() {
-        server.resume();
-    }
-
-    @Override
-    public void kill() {
-        server.kill();
-    }
-
-    @Override
-    public void restart() {
-        server.kill();
-        server.restart();
-    }
-
-    @Override
-    public void restartEmpty() {
-        server.kill();
-        server.restartEmpty();
-        refusals.forget();
-        backend.createTable(server.url());
     }
 
     @Override
@@ -108,26 +77,13 @@ public final class PostgresFaults implements FaultInjector {
     }
 
     @Override
-    public void jumpClock(Duration offset) {
-        if (server.hasMovableClock()) {
-            server.lifecycle().jumpClock(offset);
-        } else {
-            FaultInjector.super.jumpClock(offset);
-        }
+    boolean hasMovableClock() {
+        return server.hasMovableClock();
     }
 
     @Override
-    public void age(LockName name, Duration by) {
-        try (Connection connection = server.connectAsAdmin();
-                PreparedStatement statement = connection.prepareStatement(AGE)) {
-            statement.setLong(1, by.toMillis());
-            statement.setString(2, name.value());
-            if (statement.executeUpdate() == 0) {
-                throw new IllegalStateException("there is no lock with a TTL");
-            }
-        } catch (SQLException e) {
-            throw new IllegalStateException(server + " has not changed the TTL of a lock", e);
-        }
+    int shorten(LockName name, Duration by) {
+        return server.admin().update(AGE, by.toMillis(), name.value());
     }
 
     /** Rows that another program may write in place of a lock. */
@@ -144,37 +100,10 @@ public final class PostgresFaults implements FaultInjector {
 
     @Override
     public List<Intervention> refusals() {
-        return refusals.all();
-    }
-
-    @Override
-    public Way openWay() {
-        return connectionFaults.openWay();
-    }
-
-    @Override
-    public Pool exhaustPool() {
-        return backend.exhaust(server.url());
-    }
-
-    @Override
-    public void heal() {
-        connectionFaults.heal();
-        server.lifecycle().heal();
-        refusals.end();
+        return new PostgresRefusals(server, states()).all();
     }
 
     private Intervention row(String what, String owner, String token, String end) {
-        return new Intervention(what, name -> put(name, PUT.formatted(owner, token, end)));
-    }
-
-    private void put(LockName name, String statement) {
-        try (Connection connection = server.connectAsAdmin();
-                PreparedStatement prepared = connection.prepareStatement(statement)) {
-            prepared.setString(1, name.value());
-            prepared.executeUpdate();
-        } catch (SQLException e) {
-            throw new IllegalStateException(server + " has rejected a value", e);
-        }
+        return new Intervention(what, name -> server.admin().update(PUT.formatted(owner, token, end), name.value()));
     }
 }

@@ -113,10 +113,7 @@ final class PostgresHome {
     }
 
     private static void unpack(InputStream archive, TarArchiveEntry entry, Path home) throws IOException {
-        Path target = home.resolve(entry.getName()).normalize();
-        if (!target.startsWith(home)) {
-            throw new IOException("an entry of the archive is outside its directory: " + entry.getName());
-        }
+        Path target = TemporaryDirectory.placeOfEntry(home, entry.getName());
         if (entry.isDirectory()) {
             Files.createDirectories(target);
             return;

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 
 /** Puts a PostgreSQL server into states in which it answers, but rejects the requests of a lock. Not thread-safe. */
@@ -23,54 +21,37 @@ final class PostgresRefusals {
             """;
 
     private final PostgresServer server;
-    private final Deque<Runnable> undoSteps = new ArrayDeque<>();
+    private final RefusalStates states;
 
-    PostgresRefusals(PostgresServer server) {
+    PostgresRefusals(PostgresServer server, RefusalStates states) {
         this.server = server;
+        this.states = states;
     }
 
     List<Intervention> all() {
         return List.of(
                 new Intervention("a standby", name -> becomeStandby()),
-                state(
+                states.state(
                         "a role with a connection limit of 0",
                         "ALTER ROLE polylock CONNECTION LIMIT 0",
                         "ALTER ROLE polylock CONNECTION LIMIT -1"),
-                state("a role without the right to log in", "ALTER ROLE polylock NOLOGIN", "ALTER ROLE polylock LOGIN"),
-                state(
+                states.state(
+                        "a role without the right to log in",
+                        "ALTER ROLE polylock NOLOGIN",
+                        "ALTER ROLE polylock LOGIN"),
+                states.state(
                         "a role without permission",
                         "REVOKE ALL ON public.polylock FROM polylock",
                         "GRANT ALL ON public.polylock TO polylock"),
-                state(
+                states.state(
                         "a missing table",
                         "ALTER TABLE public.polylock RENAME TO polylock_away",
                         "ALTER TABLE public.polylock_away RENAME TO polylock"),
-                state(
+                states.state(
                         "a table with a missing column",
                         "ALTER TABLE public.polylock RENAME owner TO owner_away",
                         "ALTER TABLE public.polylock RENAME owner_away TO owner"),
-                state("a full disk", FULL, "DROP FUNCTION public.polylock_full CASCADE"));
-    }
-
-    /** Ends all states. */
-    void end() {
-        while (!undoSteps.isEmpty()) {
-            undoSteps.pop().run();
-        }
-    }
-
-    /** Forgets the states, because the server has lost its data. */
-    void forget() {
-        undoSteps.clear();
-    }
-
-    /** Disconnects all clients, because some states affect new sessions only. */
-    private Intervention state(String what, String begin, String end) {
-        return new Intervention(what, name -> {
-            server.administer(begin);
-            undoSteps.push(() -> server.administer(end));
-            server.terminateBackends();
-        });
+                states.state("a full disk", FULL, "DROP FUNCTION public.polylock_full CASCADE"));
     }
 
     private void becomeStandby() {
@@ -82,7 +63,7 @@ final class PostgresRefusals {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        undoSteps.push(() -> server.administer("SELECT pg_promote()"));
+        states.atEnd(() -> server.administer("SELECT pg_promote()"));
         server.restart();
     }
 }

@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.IntSupplier;
@@ -23,6 +22,7 @@ public final class PostgresServer implements LockServer {
     private final PostgresTemplate template;
     private final Optional<ClockPreload> clock;
     private final ServerLifecycle<PostgresProcess> lifecycle;
+    private final DatabaseAdmin admin;
 
     private PostgresServer(
             PostgresServerOptions options, PostgresTemplate template, Optional<ClockPreload> clock, IntSupplier ports) {
@@ -31,6 +31,7 @@ public final class PostgresServer implements LockServer {
         this.clock = clock;
         this.lifecycle = new ServerLifecycle<>(
                 "PostgreSQL", ports, (at, offset) -> PostgresProcess.start(at, template, options, clock, offset));
+        this.admin = new DatabaseAdmin(lifecycle.toString(), this::connectAsAdmin);
     }
 
     /**
@@ -167,12 +168,11 @@ public final class PostgresServer implements LockServer {
 
     /** Runs statements as superuser. */
     void administer(String statements) {
-        try (Connection connection = connectAsAdmin();
-                Statement statement = connection.createStatement()) {
-            statement.execute(statements);
-        } catch (SQLException e) {
-            throw new IllegalStateException(this + " has rejected: " + statements, e);
-        }
+        admin.execute(statements);
+    }
+
+    DatabaseAdmin admin() {
+        return admin;
     }
 
     /**

@@ -13,30 +13,9 @@ import java.util.stream.Collectors;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** A redis-server process. */
-final class RedisProcess implements ServerProcess {
-
-    private static final String SUPERVISE =
-            """
-            end() {
-              [ "$pid" ] || return
-              kill -s KILL "$pid"
-              wait "$pid"
-              pid=
-            }
-            start "$@"
-            while read -r order; do
-              case $order in
-                START) start "$@" ;;
-                KILL) end; echo killed ;;
-                *) kill -s "$order" "$pid"; echo signalled ;;
-              esac
-            done
-            end
-            rm -rf "$directory"
-            """;
+final class RedisProcess implements SingleProcess {
 
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(500);
-    private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final int port;
     private final RedisServerOptions options;
@@ -114,31 +93,6 @@ final class RedisProcess implements ServerProcess {
         } catch (JedisConnectionException | IllegalStateException notReady) {
             return false;
         }
-    }
-
-    @Override
-    public void pause() {
-        signal("STOP", ProcessState.STOPPED);
-    }
-
-    @Override
-    public void resume() {
-        signal("CONT", ProcessState.RUNNING);
-    }
-
-    private void signal(String name, ProcessState expected) {
-        supervisor.order(name);
-        Await.within(LIMIT, () -> supervisor.state() == expected || supervisor.state() == ProcessState.ENDED);
-        ProcessState actual = supervisor.state();
-        if (actual != expected) {
-            throw new IllegalStateException(
-                    this + " on port " + port + " is " + actual + ", not " + expected + ", after SIG" + name);
-        }
-    }
-
-    @Override
-    public void kill() {
-        supervisor.order("KILL");
     }
 
     @Override

@@ -49,6 +49,11 @@ public final class ServerProxy implements AutoCloseable {
         return open(ServerSocket::new, server::port, server::urlAt, PostgresRequestReader::new);
     }
 
+    /** Opens a proxy for a server, which need not run yet. */
+    public static ServerProxy to(MySqlServer server) {
+        return open(ServerSocket::new, server::port, server::urlAt, MySqlRequestReader::new);
+    }
+
     private static ServerProxy open(
             Listening listening,
             IntSupplier port,

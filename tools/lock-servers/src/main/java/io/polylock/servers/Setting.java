@@ -14,7 +14,12 @@ enum Setting {
     /** The directory above {@code bin}. */
     POSTGRES_HOME("polylock.postgres.home", "POLYLOCK_POSTGRES_HOME"),
     /** The required major version. The build chooses the programs on the class path by it. */
-    POSTGRES_VERSION("polylock.postgres.version", "POLYLOCK_POSTGRES_VERSION");
+    POSTGRES_VERSION("polylock.postgres.version", "POLYLOCK_POSTGRES_VERSION"),
+    MYSQL_URL("polylock.mysql.url", "POLYLOCK_MYSQL_URL"),
+    /** The directory above {@code bin} or {@code sbin}, of MariaDB or MySQL. */
+    MYSQL_HOME("polylock.mysql.home", "POLYLOCK_MYSQL_HOME"),
+    /** The subprotocol of the URLs, which selects the driver: {@code mariadb} or {@code mysql}. */
+    MYSQL_DRIVER("polylock.mysql.driver", "POLYLOCK_MYSQL_DRIVER");
 
     private final String property;
     private final String variable;

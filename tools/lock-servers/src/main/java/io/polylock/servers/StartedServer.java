@@ -14,9 +14,6 @@ import java.util.stream.Stream;
  */
 record StartedServer<P extends ServerProcess>(int port, P process) {
 
-    /** For all attempts together. */
-    private static final Duration LIMIT = Duration.ofSeconds(10);
-
     /**
      * Starts a server, with other ports until one is free. Fails if the server ends for another reason, or is not ready
      * in time.
@@ -50,7 +47,8 @@ record StartedServer<P extends ServerProcess>(int port, P process) {
 
     /** Waits until a process is ready. Returns false, after killing it, if another attempt may succeed. */
     private static boolean becomesReady(ServerProcess process, int port, long startNanos) {
-        Duration left = LIMIT.minusNanos(System.nanoTime() - startNanos);
+        Duration limit = process.startLimit();
+        Duration left = limit.minusNanos(System.nanoTime() - startNanos);
         boolean inTime =
                 Await.within(left, () -> process.supervisor().state() == ProcessState.ENDED || process.isReady());
         boolean ended = process.supervisor().state() == ProcessState.ENDED;
@@ -61,7 +59,7 @@ record StartedServer<P extends ServerProcess>(int port, P process) {
         process.kill();
         if (!inTime || !isTemporary(log)) {
             throw new IllegalStateException(process + " on port " + port
-                    + (ended ? " ended before it was ready" : " was not ready within " + LIMIT) + "; its log:\n"
+                    + (ended ? " ended before it was ready" : " was not ready within " + limit) + "; its log:\n"
                     + log);
         }
         return false;

@@ -21,4 +21,13 @@ final class TemporaryDirectory {
         CleanupShell.start(REMOVE_AT_END, List.of(directory.toString()));
         return directory;
     }
+
+    /** The path for an entry of an archive that is unpacked into a directory. */
+    static Path placeOfEntry(Path directory, String entry) throws IOException {
+        Path target = directory.resolve(entry).normalize();
+        if (!target.startsWith(directory)) {
+            throw new IOException("an entry of the archive is outside its directory: " + entry);
+        }
+        return target;
+    }
 }

@@ -344,7 +344,7 @@ class PostgresFaultsIT {
         }
     }
 
-    private record Plain() implements PostgresBackendUnderTest {
+    private record Plain() implements JdbcBackendUnderTest {
 
         @Override
         public LockBackend open(String url) {

@@ -19,7 +19,10 @@ class SettingTest {
             "POLYLOCK_REDIS_BINARY",
             "POLYLOCK_POSTGRES_URL",
             "POLYLOCK_POSTGRES_HOME",
-            "POLYLOCK_POSTGRES_VERSION");
+            "POLYLOCK_POSTGRES_VERSION",
+            "POLYLOCK_MYSQL_URL",
+            "POLYLOCK_MYSQL_HOME",
+            "POLYLOCK_MYSQL_DRIVER");
 
     private static final List<String> PROPERTIES = List.of(
             "polylock.servers",
@@ -27,7 +30,10 @@ class SettingTest {
             "polylock.redis.binary",
             "polylock.postgres.url",
             "polylock.postgres.home",
-            "polylock.postgres.version");
+            "polylock.postgres.version",
+            "polylock.mysql.url",
+            "polylock.mysql.home",
+            "polylock.mysql.driver");
 
     @Test
     void everyEnvironmentVariableIsRead() throws IOException {

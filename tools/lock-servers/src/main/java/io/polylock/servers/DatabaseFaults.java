@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.servers;
+
+import io.polylock.spi.LockName;
+import io.polylock.tck.FaultInjector;
+import io.polylock.tck.FaultProxy;
+import java.time.Duration;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+
+/** The faults of the test kit that are the same for every database server. A subclass adds those that need SQL. */
+abstract sealed class DatabaseFaults implements FaultInjector permits PostgresFaults, MySqlFaults {
+
+    private final ServerLifecycle<?> lifecycle;
+    private final String url;
+    private final JdbcBackendUnderTest backend;
+    private final RefusalStates states;
+    private final FaultInjector connectionFaults;
+
+    /**
+     * Creates the faults.
+     *
+     * @param urlAt the URL of the server with a given port
+     * @param proxies opens a proxy for the server
+     */
+    DatabaseFaults(
+            ServerLifecycle<?> lifecycle,
+            IntFunction<String> urlAt,
+            Supplier<ServerProxy> proxies,
+            RefusalStates states,
+            JdbcBackendUnderTest backend) {
+        this.lifecycle = lifecycle;
+        this.url = urlAt.apply(lifecycle.port());
+        this.backend = backend;
+        this.states = states;
+        this.connectionFaults =
+                FaultProxy.faults(() -> proxies.get().faults(), port -> backend.open(urlAt.apply(port)));
+    }
+
+    /** Returns true if {@link ServerLifecycle#jumpClock} works. */
+    abstract boolean hasMovableClock();
+
+    /** Moves the expiry of a lock, and returns the number of changed rows. */
+    abstract int shorten(LockName name, Duration by);
+
+    /** The states that {@link #heal()} ends. */
+    final RefusalStates states() {
+        return states;
+    }
+
+    @Override
+    public void pause() {
+        lifecycle.withProcess(ServerProcess::pause);
+    }
+
+    @Override
+    public void resume() {
+        lifecycle.withProcess(ServerProcess::resume);
+    }
+
+    @Override
+    public void kill() {
+        lifecycle.kill();
+    }
+
+    @Override
+    public void restart() {
+        lifecycle.kill();
+        lifecycle.restart();
+    }
+
+    @Override
+    public void restartEmpty() {
+        lifecycle.kill();
+        lifecycle.restartEmpty();
+        states.forget();
+        backend.createTable(url);
+    }
+
+    @Override
+    public void jumpClock(Duration offset) {
+        if (hasMovableClock()) {
+            lifecycle.jumpClock(offset);
+        } else {
+            FaultInjector.super.jumpClock(offset);
+        }
+    }
+
+    @Override
+    public void age(LockName name, Duration by) {
+        if (shorten(name, by) == 0) {
+            throw new IllegalStateException("there is no lock with a TTL");
+        }
+    }
+
+    @Override
+    public Way openWay() {
+        return connectionFaults.openWay();
+    }
+
+    @Override
+    public Pool exhaustPool() {
+        return backend.exhaust(url);
+    }
+
+    @Override
+    public void heal() {
+        connectionFaults.heal();
+        lifecycle.heal();
+        states.end();
+    }
+}

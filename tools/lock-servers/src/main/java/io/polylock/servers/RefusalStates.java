@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.servers;
+
+import io.polylock.tck.FaultInjector.Intervention;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Begins states in which a database rejects requests, and remembers how to end them. Not thread-safe. */
+final class RefusalStates {
+
+    private final DatabaseAdmin admin;
+    private final Runnable disconnectClients;
+    private final Deque<Runnable> undoSteps = new ArrayDeque<>();
+
+    RefusalStates(DatabaseAdmin admin, Runnable disconnectClients) {
+        this.admin = admin;
+        this.disconnectClients = disconnectClients;
+    }
+
+    /** A state that statements begin and end. It disconnects all clients, because some states affect new sessions only. */
+    Intervention state(String what, String begin, String end) {
+        return new Intervention(what, name -> {
+            admin.execute(begin);
+            atEnd(() -> admin.execute(end));
+            disconnectClients.run();
+        });
+    }
+
+    /** Adds a step to {@link #end()}, which runs the latest step first. */
+    void atEnd(Runnable step) {
+        undoSteps.push(step);
+    }
+
+    /** Ends all states. */
+    void end() {
+        while (!undoSteps.isEmpty()) {
+            undoSteps.pop().run();
+        }
+    }
+
+    /** Forgets the states, because the server has lost its data. */
+    void forget() {
+        undoSteps.clear();
+    }
+}
