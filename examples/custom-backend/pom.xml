@@ -91,5 +91,12 @@
         <skipTests>true</skipTests>
       </properties>
     </profile>
+    <profile>
+      <!-- this build of the repository runs only the tests on MariaDB or MySQL -->
+      <id>mysql</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
   </profiles>
 </project>

@@ -14,12 +14,12 @@
 
   <artifactId>lock-servers</artifactId>
   <name>Polylock test servers</name>
-  <description>Starts real Redis and PostgreSQL servers for tests, the demo and benchmarks, and breaks them on demand.</description>
+  <description>Starts real Redis, PostgreSQL, MariaDB and MySQL servers for tests, the demo and benchmarks, and breaks them on demand.</description>
 
   <properties>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
     <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups/>
+    <groups>${test.tools}</groups>
     <!-- many forks, because the tests mostly wait for servers, and other modules are built after this one -->
     <test.forks>4</test.forks>
   </properties>

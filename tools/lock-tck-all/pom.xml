@@ -19,7 +19,7 @@
   <properties>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
     <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups/>
+    <groups>${test.tools}</groups>
     <test.forks>1</test.forks>
   </properties>
 
