@@ -27,11 +27,15 @@ record MySqlTemplate(MySqlHome home, Path data, String adminPassword) {
     static final String USER_WITH_PASSWORD = "guarded";
     static final String ADMIN = "root";
 
-    /** MariaDB needs the first statement to manage users, and creates administrators without a password. */
+    /** MariaDB creates further administrators without a password, and manages users only after a flush. */
+    private static final String MARIADB_PRELUDE =
+            """
+            DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';
+            FLUSH PRIVILEGES;
+            """;
+
     private static final String ACCOUNTS =
             """
-            FLUSH PRIVILEGES;
-            DROP USER IF EXISTS root@'127.0.0.1', root@'::1';
             ALTER USER root@localhost IDENTIFIED BY '%1$s';
             CREATE USER root IDENTIFIED BY '%1$s';
             GRANT ALL ON *.* TO root WITH GRANT OPTION;
@@ -59,8 +63,9 @@ record MySqlTemplate(MySqlHome home, Path data, String adminPassword) {
             Path scratch = TemporaryDirectory.create("polylock-mysql-template-");
             Path data = scratch.resolve("data");
             String password = UUID.randomUUID().toString();
+            String prelude = home.isMariaDb() ? MARIADB_PRELUDE : "";
             Path accounts = Files.writeString(
-                    scratch.resolve("accounts.sql"), ACCOUNTS.formatted(password, MySqlServer.PASSWORD));
+                    scratch.resolve("accounts.sql"), prelude + ACCOUNTS.formatted(password, MySqlServer.PASSWORD));
             String unused = Command.run(home.initialisation(data, accounts), scratch);
             return new MySqlTemplate(home, data, password);
         } catch (IOException e) {

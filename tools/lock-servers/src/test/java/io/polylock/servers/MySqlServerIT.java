@@ -32,6 +32,10 @@ class MySqlServerIT {
                     .hasMessageContaining("Access denied");
             assertThatThrownBy(() -> ask(server.url().replace("user=polylock", "user=root"), "SELECT 1"))
                     .hasMessageContaining("Access denied");
+            assertThat(ask(
+                            server.adminUrl(),
+                            "SELECT COUNT(*) FROM mysql.user WHERE user = 'root' AND authentication_string = ''"))
+                    .isEqualTo("0");
             assertThatIllegalStateException().isThrownBy(() -> server.execute("DO 0; DROP TABLE missing"));
 
             server.execute("SET GLOBAL read_only = 1");
