@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -79,6 +81,7 @@ public final class Discovery {
             BackendUrl url, Map<String, LockBackendFactory> factories, List<String> errors) {
         TreeSet<String> schemes = new TreeSet<>();
         factories.values().forEach(factory -> schemes.addAll(factory.schemes()));
+        schemes.removeIf(scheme -> scheme.contains(":") && schemes.contains(scheme.split(":", 2)[0]));
         String backend = url.scheme().split("\\+", 2)[0];
         Optional<String> artifact =
                 Optional.ofNullable(ARTIFACTS.get(backend)).filter(missing -> !schemes.contains(backend));
@@ -93,10 +96,22 @@ public final class Discovery {
                 + (errors.isEmpty() ? "" : "; cannot be loaded: " + String.join("; ", errors)));
     }
 
+    /** Selects as {@link LockBackendFactory#schemes} describes. */
     private static List<LockBackendFactory> matching(Map<String, LockBackendFactory> factories, BackendUrl url) {
-        return factories.values().stream()
-                .filter(factory -> factory.schemes().contains(url.scheme()))
-                .toList();
+        String scheme = url.scheme();
+        String withSubprotocol = scheme + ":" + url.rest().split(":", 2)[0];
+        List<Predicate<Set<String>>> bestFirst = List.of(
+                schemes -> schemes.contains(withSubprotocol),
+                schemes ->
+                        schemes.contains(scheme) && schemes.stream().noneMatch(each -> each.startsWith(scheme + ":")),
+                schemes -> schemes.contains(scheme));
+        return bestFirst.stream()
+                .map(opens -> factories.values().stream()
+                        .filter(factory -> opens.test(factory.schemes()))
+                        .toList())
+                .filter(found -> !found.isEmpty())
+                .findFirst()
+                .orElse(List.of());
     }
 
     private static void addIfPresent(String name, Map<String, LockBackendFactory> factories, List<String> errors) {

@@ -10,8 +10,9 @@ import java.util.Set;
 public interface LockBackendFactory {
 
     /**
-     * Returns the URL schemes that this factory opens, in lower case. Two factories for the same scheme cause an
-     * exception.
+     * Returns the URL schemes that this factory opens, in lower case. A scheme may include a subprotocol, as in
+     * {@code jdbc:oracle}. A URL goes to the factory that names its subprotocol; otherwise to one that names its scheme
+     * and no subprotocols; otherwise to any that names its scheme. Two factories of equal rank cause an exception.
      */
     Set<String> schemes();
 

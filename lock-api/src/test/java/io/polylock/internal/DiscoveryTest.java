@@ -80,6 +80,57 @@ class DiscoveryTest {
                         SecondFactory.class.getName());
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "sql:one://h, Several Other General, Several",
+        "sql:other://h, Several Other General, Other",
+        "sql:third://h, Several Other General, General",
+        "sql:third://h, Several Other, Several"
+    })
+    void selectsAFactoryByTheSubprotocol(String url, String factories, String selected) {
+        String[] names = Stream.of(factories.split(" ", -1))
+                .map(name -> DiscoveryTest.class.getName() + "$" + name)
+                .toArray(String[]::new);
+
+        assertThatThrownBy(() -> withServices(url, names)).hasMessage(selected);
+    }
+
+    public static final class Several implements LockBackendFactory {
+        @Override
+        public Set<String> schemes() {
+            return Set.of("sql", "sql:one", "sql:two");
+        }
+
+        @Override
+        public LockBackend open(BackendUrl url) {
+            throw new IllegalArgumentException("Several");
+        }
+    }
+
+    public static final class Other implements LockBackendFactory {
+        @Override
+        public Set<String> schemes() {
+            return Set.of("sql:other");
+        }
+
+        @Override
+        public LockBackend open(BackendUrl url) {
+            throw new IllegalArgumentException("Other");
+        }
+    }
+
+    public static final class General implements LockBackendFactory {
+        @Override
+        public Set<String> schemes() {
+            return Set.of("sql");
+        }
+
+        @Override
+        public LockBackend open(BackendUrl url) {
+            throw new IllegalArgumentException("General");
+        }
+    }
+
     @Test
     void acceptsAFactoryThatIsListedTwice() throws Exception {
         try (LockBackend backend =
