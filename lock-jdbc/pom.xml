@@ -13,8 +13,8 @@
   </parent>
 
   <artifactId>lock-jdbc</artifactId>
-  <name>Polylock on PostgreSQL</name>
-  <description>Locks in a table of PostgreSQL, through Jdbi.</description>
+  <name>Polylock on SQL databases</name>
+  <description>Locks in a table of PostgreSQL, MySQL or MariaDB.</description>
 
   <dependencies>
     <dependency>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Locks in a table of PostgreSQL, through Jdbi. */
+/** Locks in a table of PostgreSQL, MySQL or MariaDB. */
 module io.polylock.jdbc {
     requires transitive io.polylock;
     requires transitive java.sql;

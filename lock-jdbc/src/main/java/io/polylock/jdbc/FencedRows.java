@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.table.LockTable;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * Refuses writes to rows of the application by a holder whose lease has ended, even if it has not noticed that. Each row stores the
  * largest fencing token that has claimed it, in a column {@code bigint NOT NULL DEFAULT 0}. The claim must be the first statement of
  * the transaction that writes: it locks the row until the end of the transaction, and so protects all its writes. The rows may be in
- * another database than the locks. Thread-safe.
+ * another database than the locks: PostgreSQL, or MySQL or MariaDB with a transactional engine. Thread-safe.
  *
  * <p>Source: <a href="https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html">How to do distributed
  * locking</a>, on fencing.
@@ -21,8 +24,8 @@ public final class FencedRows {
 
     private static final Pattern COLUMN = Pattern.compile("[a-z_][a-z0-9_]{0,62}");
 
-    private final String claim;
-    private final String find;
+    private final Statements postgres;
+    private final Statements mySql;
 
     /** The result of a claim. */
     public enum Result {
@@ -34,15 +37,30 @@ public final class FencedRows {
         ABSENT
     }
 
+    private record Statements(String claim, String find) {
+
+        static Statements of(String table, String key, String token) {
+            return new Statements(
+                    "UPDATE %1$s SET %3$s = ? WHERE %2$s = ? AND %3$s <= ?".formatted(table, key, token),
+                    "SELECT %3$s FROM %1$s WHERE %2$s = ?".formatted(table, key, token));
+        }
+    }
+
     private FencedRows(LockTable table, String key, String token) {
-        this.claim = "UPDATE %1$s SET %3$s = ? WHERE %2$s = ? AND %3$s <= ?".formatted(table.quoted(), key, token);
-        this.find = "SELECT FROM %1$s WHERE %2$s = ?".formatted(table.quoted(), key);
+        this.postgres = Statements.of(table.quoted(), '"' + key + '"', '"' + token + '"');
+        Statements plain = Statements.of(
+                table.otherSchema().map(database -> '`' + database + "`.").orElse("") + '`' + table.name() + '`',
+                '`' + key + '`',
+                '`' + token + '`');
+        // a read without a lock would show the row as it was at the beginning of the transaction
+        this.mySql = new Statements(plain.claim(), plain.find() + " FOR UPDATE");
     }
 
     /**
      * Names the table and its columns.
      *
-     * @param table {@code schema.table}, or a table in {@code public}; lower-case letters, digits and underscores
+     * @param table {@code schema.table}, or a table in {@code public}, on MySQL and MariaDB in the current database;
+     *     lower-case letters, digits and underscores
      * @param key the column that identifies a row, such as {@code id}
      * @param token the column that stores the token, such as {@code fencing_token}
      * @throws IllegalArgumentException if a name is invalid; the message says which
@@ -71,7 +89,10 @@ public final class FencedRows {
                     "a row must be claimed in the transaction that writes, but the connection is in"
                             + " autocommit mode");
         }
-        try (PreparedStatement statement = connection.prepareStatement(claim)) {
+        boolean isMySql = Product.ofName(connection.getMetaData().getDatabaseProductName())
+                .equals(Optional.of(Product.MYSQL));
+        Statements statements = isMySql ? mySql : postgres;
+        try (PreparedStatement statement = connection.prepareStatement(statements.claim())) {
             statement.setLong(1, token);
             statement.setObject(2, key);
             statement.setLong(3, token);
@@ -79,14 +100,14 @@ public final class FencedRows {
                 return Result.CLAIMED;
             }
         }
-        return exists(connection, key) ? Result.OUTDATED : Result.ABSENT;
-    }
-
-    private boolean exists(Connection connection, Object key) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(find)) {
+        try (PreparedStatement statement = connection.prepareStatement(statements.find())) {
             statement.setObject(1, key);
             try (ResultSet row = statement.executeQuery()) {
-                return row.next();
+                if (!row.next()) {
+                    return Result.ABSENT;
+                }
+                // with useAffectedRows, MySQL does not count a row that had this token already
+                return isMySql && row.getLong(1) == token ? Result.CLAIMED : Result.OUTDATED;
             }
         }
     }
@@ -97,6 +118,6 @@ public final class FencedRows {
                     "the name of a column must consist of a to z, 0 to 9 and '_' and have at most 63 characters, but was '"
                             + name + "'");
         }
-        return '"' + name + '"';
+        return name;
     }
 }

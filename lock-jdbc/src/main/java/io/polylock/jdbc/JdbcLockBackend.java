@@ -1,85 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.Deadline;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.internal.support.SignalSubscriptions.SignalMark;
+import io.polylock.jdbc.internal.DetectingBackend;
+import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.TableBackend;
+import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.Fencing;
-import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
 /**
- * Keeps locks in a table of a PostgreSQL database. A lock is a row with an owner token and an expiry time by the clock of the server.
- * Each operation is one statement. It is committed by itself and durably, on its own connection, so neither a transaction of the caller
- * nor the settings of its pool affect it. Thread-safe.
+ * Keeps locks in a table of PostgreSQL, MySQL or MariaDB. A lock is a row with an owner token and an expiry time by the clock of the
+ * server. Each operation is one statement. It is committed by itself, on a connection of the backend, so neither a transaction of the
+ * caller nor the settings of its pool affect it. Thread-safe.
  *
- * <p>The file {@code polylock.sql} in this package creates the table. Use it unchanged in a migration, or call {@link #createTable()}.
+ * <p>The files {@code polylock.sql} (PostgreSQL) and {@code polylock-mysql.sql} in this package create the table. Use one unchanged in a
+ * migration, or call {@link #createTable()}.
  */
 public final class JdbcLockBackend implements LockBackend {
 
-    private final LockTable table;
-    private final PostgresErrors errors;
-    private final OperationExecutor executor;
-    private final LeaseOperations leases;
-    private final StatementQueue<Acquisition> acquireQueue;
-    private final StatementQueue<ReleaseResult> releaseQueue;
-    private final JdbcReleaseSignals signals;
-    private final IdleRowCleanup cleanup;
-    private final Runnable closeConnections;
-    private final String description;
-    private final Function<Retention, JdbcLockBackend> withRetention;
-    private final List<BackendFeature> features = new ArrayList<>();
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final TableSettings settings;
+    private final Function<TableSettings, TableBackend> backends;
+    private final TableBackend backend;
 
-    /**
-     * Uses the connections of a source.
-     *
-     * @param server the description of the server in messages
-     */
-    JdbcLockBackend(ConnectionSource connections, JdbcOptions options, String server, Retention retention) {
-        this.withRetention = other -> new JdbcLockBackend(connections, options, server, other);
-        this.table = LockTable.of(options.table());
-        this.errors = new PostgresErrors(table, server);
-        ServerCapabilities capabilities = new ServerCapabilities(table, errors);
-        LockSql sql = new LockSql(table);
-        this.executor = new OperationExecutor(connections, errors, capabilities);
-        this.signals = new JdbcReleaseSignals(connections, sql, capabilities, executor, errors);
-        this.leases = new LeaseOperations(sql, capabilities, errors);
-        this.acquireQueue = executor.acquireQueue(leases::acquireAll);
-        this.releaseQueue = executor.releaseQueue((connection, requests, deadline) ->
-                leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
-        this.cleanup = new IdleRowCleanup(sql, executor, retention);
-        this.closeConnections = connections.onClose();
-        this.description = server + ", table " + table;
-        features.add(new FencedHandover());
-        features.add(new JdbcBatchRenewal(sql, executor, capabilities, errors));
-        features.add(new JdbcInspection(sql, executor, capabilities, signals::ownWaiterId));
-        if (connections.canListen()) {
-            features.add(signals);
-        } else {
-            SafeLog.log(
-                    Level.INFO,
-                    "waiting calls poll for their locks: the pool has one connection, so none is left for release signals");
-        }
+    JdbcLockBackend(TableSettings settings, Function<TableSettings, TableBackend> backends) {
+        this.settings = settings;
+        this.backends = backends;
+        this.backend = backends.apply(settings);
     }
 
     /**
-     * Uses a data source of the application and the table {@code public.polylock}.
+     * Uses a data source of the application and the table {@code polylock}: on PostgreSQL in the schema {@code public}, on MySQL and
+     * MariaDB in the database of the connection. Does not connect.
      *
      * @param dataSource usually a pool, which may have a single connection; stays open when the backend is closed
      */
@@ -88,17 +52,33 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Uses a data source of the application.
+     * Uses a data source of the application. Does not connect.
      *
      * @param dataSource usually a pool, which may have a single connection; stays open when the backend is closed
      * @param options the name of the table
      */
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
         Objects.requireNonNull(dataSource, "dataSource");
-        Objects.requireNonNull(options, "options");
+        LockTable table =
+                LockTable.of(Objects.requireNonNull(options, "options").table());
         String type = dataSource.getClass().getSimpleName();
-        String server = "PostgreSQL (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        return new JdbcLockBackend(ConnectionSource.ofApplication(dataSource), options, server, Retention.DEFAULT);
+        String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
+        ConnectionSource connections = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
+        if (!connections.canListen()) {
+            SafeLog.log(
+                    Level.INFO,
+                    "waiting calls poll for their locks: the pool has one connection, so none is left for release signals");
+        }
+        return new JdbcLockBackend(TableSettings.of(table), settings -> {
+            Function<Product, TableBackend> backends =
+                    product -> product.backend(connections, settings, product.title() + source);
+            return connections
+                    .pool()
+                    .url()
+                    .flatMap(Product::ofUrl)
+                    .map(backends)
+                    .orElseGet(() -> new DetectingBackend(connections, table, "the database" + source, backends));
+        });
     }
 
     /**
@@ -110,77 +90,62 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public JdbcLockBackend withRetention(Duration retention) {
-        return withRetention.apply(new Retention(retention));
+        return new JdbcLockBackend(settings.withRetention(new Retention(retention)), backends);
     }
 
     /**
-     * Creates the table if there is none. Only then it needs the right to create a table in the schema.
+     * Returns the same backend with another time between two reads of the locks for which calls wait. It applies to MySQL and MariaDB,
+     * which cannot notify a client of a release. Call this before the first request, and use and close the returned backend instead of
+     * this one.
+     *
+     * @param interval 5 ms to 5 s; 50 ms by default
+     * @throws IllegalArgumentException if it is out of this range
+     */
+    public JdbcLockBackend withPollInterval(Duration interval) {
+        return new JdbcLockBackend(settings.withPollInterval(interval), backends);
+    }
+
+    /**
+     * Creates the table if there is none. Only then it needs the right to create a table.
      *
      * @throws io.polylock.LockBackendException if the table could not be created
      */
     public void createTable() {
-        new TableCreation(table, executor, errors).run();
+        backend.createTable();
     }
 
     /** Deletes the rows of locks that were unused for this time, and returns their number. */
     long deleteIdleRows(Duration retention) {
-        return cleanup.run(retention);
+        return backend.deleteIdleRows(retention);
     }
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-
-        Optional<SignalMark> before = signals.position(request.name());
-        Acquisition result =
-                acquireQueue.run(request, (connection, deadline) -> leases.acquire(connection, request, deadline));
-        before.ifPresent(signalMark -> signals.answered(request.name(), signalMark));
-        cleanup.startIfDue(request.name());
-        return result;
+        return backend.tryAcquire(request);
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return executor.run(
-                Deadline.in(request.answerWithin()),
-                (connection, deadline) -> leases.renew(connection, request, deadline));
+        return backend.renew(request);
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        String ownWaiterId = signals.ownWaiterId();
-        ReleaseResult result = releaseQueue.run(
-                request, (connection, deadline) -> leases.release(connection, request, ownWaiterId, deadline));
-        signals.released(request.name(), result);
-        return result.ownership();
+        return backend.release(request);
     }
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return BackendFeature.find(features, type);
+        return backend.feature(type);
     }
 
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) {
-            signals.close();
-            cleanup.runAtClose();
-            executor.close();
-            closeConnections.run();
-        }
+        backend.close();
     }
 
     @Override
     public String toString() {
-        return description;
-    }
-
-    private final class FencedHandover implements Fencing, Handover {
-
-        @Override
-        public Acquisition handOver(OwnerToken giver, LockRequest heir) {
-            return executor.run(
-                    Deadline.in(heir.answerWithin()),
-                    (connection, deadline) -> leases.handOver(connection, giver, heir, deadline));
-        }
+        return backend.toString();
     }
 }

@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import com.zaxxer.hikari.HikariDataSource;
-import io.polylock.internal.support.Retention;
+import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.table.DatabaseUrl;
+import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import java.util.Set;
-import javax.sql.DataSource;
 
 /**
- * Opens URLs of the form {@code jdbc:postgresql://host:port/database?options}. Thread-safe.
+ * Opens URLs of the form {@code jdbc:postgresql://host:port/database?options}, and the same with {@code jdbc:mysql:} and
+ * {@code jdbc:mariadb:}. These two need their driver on the class path. Thread-safe.
  *
- * <p>The options are those of the PostgreSQL driver, and these:
+ * <p>The options are those of the driver, and these:
  *
  * <ul>
- *   <li>{@code polylock.table}: the table, {@code public.polylock} by default
+ *   <li>{@code polylock.table}: the table, as in {@link JdbcOptions}
  *   <li>{@code polylock.pool}: the maximum number of connections, 8 by default
  *   <li>{@code polylock.createTable}: whether the table is created if there is none, {@code false} by default
  *   <li>{@code polylock.retention}: the milliseconds for which the row of an unused lock is kept, an hour by default
+ *   <li>{@code polylock.pollInterval}: on MySQL and MariaDB, the milliseconds between two reads of the locks for which calls wait, 50
+ *       by default
  * </ul>
  *
  * <p>User and password may be options, or precede the host: {@code user:password@host}.
@@ -30,21 +34,21 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
 
     @Override
     public Set<String> schemes() {
-        return Set.of("jdbc");
+        return Set.of("jdbc", "jdbc:postgresql", "jdbc:postgres", "jdbc:mysql", "jdbc:mariadb");
     }
 
     @Override
     public LockBackend open(BackendUrl url) {
-        JdbcUrl jdbcUrl = JdbcUrl.of(url);
-        JdbcOptions options = jdbcUrl.options();
-        Retention retention = jdbcUrl.retention();
-        boolean createsTable = jdbcUrl.createsTable();
-        DataSource connections = jdbcUrl.connections();
-        RetryingDataSource retrying = new RetryingDataSource(connections);
-        HikariDataSource pool = new HikariDataSource(jdbcUrl.pool(retrying));
-        retrying.retryWhile(() -> !pool.isClosed() && pool.getHikariPoolMXBean().getThreadsAwaitingConnection() > 0);
-        ConnectionSource source = ConnectionSource.ofBackend(pool, connections, retrying::failure);
-        JdbcLockBackend backend = new JdbcLockBackend(source, options, jdbcUrl.server(), retention);
+        Product product = Product.ofUrl("jdbc:" + url.rest())
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                "a jdbc URL must begin with jdbc:postgresql:, jdbc:mysql: or jdbc:mariadb:; another database needs a backend of its own"));
+        DatabaseUrl parsed = product.parse(url);
+        TableSettings urlSettings = parsed.common().settings();
+        boolean createsTable = parsed.common().createsTable();
+        ConnectionSource connections = parsed.openPool();
+        JdbcLockBackend backend =
+                new JdbcLockBackend(urlSettings, settings -> product.backend(connections, settings, parsed.server()));
         if (createsTable) {
             createTable(backend);
         }

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.jdbc.internal.table.LockTable;
+
 /**
- * Options of the PostgreSQL backend.
+ * Options of the JDBC backend.
  *
  * @param table the table: {@code schema.table}, or {@code table} for one in {@code public}; of lower-case letters, digits and
- *     underscores; {@code public.polylock} by default. Clients exclude each other only if they use the same table
+ *     underscores; {@code public.polylock} by default. On MySQL and MariaDB the schema is a database, and
+ *     {@code public} stands for the database of the connection. Clients exclude each other only if they use the same table
  */
 public record JdbcOptions(String table) {
 

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal;
+
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.mysql.MySqlBackend;
+import io.polylock.jdbc.internal.mysql.MySqlSession;
+import io.polylock.jdbc.internal.mysql.MySqlUrl;
+import io.polylock.jdbc.internal.postgresql.PostgresBackend;
+import io.polylock.jdbc.internal.postgresql.PostgresSession;
+import io.polylock.jdbc.internal.postgresql.PostgresUrl;
+import io.polylock.jdbc.internal.table.DatabaseUrl;
+import io.polylock.jdbc.internal.table.TableBackend;
+import io.polylock.jdbc.internal.table.TableSettings;
+import io.polylock.spi.BackendUrl;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The supported databases. */
+public enum Product {
+    POSTGRESQL,
+    /** MySQL and MariaDB, which run the same statements. */
+    MYSQL;
+
+    /** The URLs of all products. */
+    public static List<UrlSyntax> syntaxes() {
+        return Stream.of(values()).map(Product::syntax).toList();
+    }
+
+    /** The product that a JDBC URL names. */
+    public static Optional<Product> ofUrl(String url) {
+        return Stream.of(values())
+                .filter(product -> product.syntax().isFor(url))
+                .findAny();
+    }
+
+    /** The product with a name that a driver reports. */
+    public static Optional<Product> ofName(String name) {
+        return switch (name) {
+            case "PostgreSQL" -> Optional.of(POSTGRESQL);
+            case "MySQL", "MariaDB" -> Optional.of(MYSQL);
+            default -> Optional.empty();
+        };
+    }
+
+    /**
+     * Parses a URL of this product.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message says why and contains no password
+     */
+    public DatabaseUrl parse(BackendUrl url) {
+        return this == POSTGRESQL ? new PostgresUrl(url) : new MySqlUrl(url);
+    }
+
+    /**
+     * Creates a backend without connecting.
+     *
+     * @param server the description of the server in messages
+     */
+    public TableBackend backend(ConnectionSource connections, TableSettings settings, String server) {
+        return this == POSTGRESQL
+                ? new PostgresBackend(connections, settings, server)
+                : new MySqlBackend(connections, settings, server);
+    }
+
+    /** The name in messages. */
+    public String title() {
+        return this == POSTGRESQL ? "PostgreSQL" : MySqlUrl.PRODUCTS;
+    }
+
+    boolean isIdle(Connection connection) throws SQLException {
+        return this == POSTGRESQL ? PostgresSession.isIdle(connection) : MySqlSession.isIdle(connection);
+    }
+
+    private UrlSyntax syntax() {
+        return this == POSTGRESQL ? PostgresUrl.SYNTAX : MySqlUrl.SYNTAX;
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Deadline;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/**
+ * A connection of a pool, and the settings with which the pool gets it back. A broken one is closed instead. For one thread at a time,
+ * but any thread may {@linkplain #abort abort} it.
+ */
+public final class BorrowedConnection {
+
+    private final Connection connection;
+    private Optional<Cancellation.Request> cancellation = Optional.empty();
+    private Optional<Settings> settings = Optional.empty();
+    private Optional<ConnectionPermit> abandonedStatement = Optional.empty();
+    private volatile boolean broken;
+    private boolean onReadOnlyServer;
+
+    /** Settings that {@link #prepare} changes. */
+    private record Settings(boolean autoCommit, int networkTimeout) {}
+
+    public BorrowedConnection(Connection connection) {
+        this.connection = connection;
+    }
+
+    public Connection connection() {
+        return connection;
+    }
+
+    /** Makes each statement its own transaction, and limits the wait for an answer. */
+    public void prepare(Deadline deadline) throws SQLException {
+        Settings before = new Settings(connection.getAutoCommit(), connection.getNetworkTimeout());
+        settings = Optional.of(before);
+        if (!before.autoCommit()) {
+            connection.setAutoCommit(true);
+        }
+        limitWait(connection, deadline);
+    }
+
+    /**
+     * Whether no transaction is open. In a transaction a lock would stay invisible to others until the commit, so such a connection is
+     * marked as broken. The pool does not detect a transaction that a plain BEGIN has opened.
+     */
+    boolean isIdle(Dialect dialect) throws SQLException {
+        cancellation = dialect.cancellation(connection);
+        if (!dialect.isIdle(connection)) {
+            markBroken();
+        }
+        return !broken;
+    }
+
+    /** Pings the server. A connection that does not answer is marked as broken. */
+    boolean isAlive(Dialect dialect) {
+        try {
+            dialect.ping(connection);
+        } catch (SQLException e) {
+            markBroken();
+        }
+        return !broken;
+    }
+
+    /** Lets {@link #giveBack} close the connection, because after a failover only a new one finds the new primary. */
+    public void markServerReadOnly() {
+        markBroken();
+        onReadOnlyServer = true;
+    }
+
+    boolean isServerReadOnly() {
+        return onReadOnlyServer;
+    }
+
+    /** Lets {@link #giveBack} close the connection. */
+    public void markBroken() {
+        broken = true;
+    }
+
+    /**
+     * Lets {@link #giveBack} close the connection and cancel its statement, which got no answer. The permit stays taken until then, because
+     * the statement may still occupy a process of the server.
+     */
+    public void abandonStatement(ConnectionPermit permit) {
+        markBroken();
+        if (abandonedStatement.isEmpty()) {
+            permit.share();
+            abandonedStatement = Optional.of(permit);
+        }
+    }
+
+    /** Breaks the connection, so that a thread that waits for an answer returns. */
+    public void abort() {
+        markBroken();
+        abort(connection);
+    }
+
+    /** As {@link #abort}, on another thread, because MariaDB's driver first connects to the server to end a running statement. */
+    void abortInBackground() {
+        markBroken();
+        try {
+            DaemonThreads.create("polylock-jdbc-abort", this::abort).start();
+        } catch (OutOfMemoryError noThread) {
+            abort();
+        }
+    }
+
+    /** Returns the connection to its pool with its former settings. */
+    public void giveBack() {
+        abandonedStatement.ifPresent(permit ->
+                cancellation.ifPresentOrElse(request -> Cancellation.start(request, permit), permit::release));
+        restoreSettings();
+        if (broken) {
+            abort(connection);
+            showPoolThatItIsClosed();
+        }
+        try {
+            connection.close();
+        } catch (SQLException | RuntimeException ignored) {
+            // the outcome of the operation is known, and the pool replaces a broken connection
+        }
+    }
+
+    /** Limits the wait for each answer. To be called before another statement, because the limit counts from the beginning of each wait. */
+    public static void limitWait(Connection connection, Deadline deadline) throws SQLException {
+        connection.setNetworkTimeout(Runnable::run, Math.max(1, deadline.remainingMillis()));
+    }
+
+    public static void abort(Connection connection) {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException | RuntimeException ignored) {
+            // the connection is not used any more
+        }
+    }
+
+    /** A pool drops a connection only after it has seen a connection error, and would otherwise lend it again. */
+    private void showPoolThatItIsClosed() {
+        try {
+            connection.prepareStatement("SELECT 1").close();
+        } catch (SQLException | RuntimeException expected) {
+            // the pool has seen it
+        }
+    }
+
+    private void restoreSettings() {
+        if (broken || settings.isEmpty()) {
+            return;
+        }
+        try {
+            connection.setNetworkTimeout(Runnable::run, settings.get().networkTimeout());
+            if (!settings.get().autoCommit()) {
+                connection.setAutoCommit(false);
+            }
+        } catch (SQLException | RuntimeException e) {
+            markBroken();
+        }
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The errors that are the same on all databases. Each says in one sentence what happened, and whether the request was applied. */
+public final class ConnectionErrors {
+
+    public static final String ROW_LOCKED =
+            "has the row of this lock locked by another transaction, or the whole table";
+
+    /** The message of Spring's {@code AbstractRoutingDataSource} on a thread for which it has no target. */
+    private static final String NO_ROUTE = "Cannot determine target DataSource";
+
+    private static final String OWN_THREADS =
+            "; the backend connects on its own threads, so if the data source selects a database by the"
+                    + " calling thread, give it a default target or pass the data source of one database";
+
+    private final String server;
+    private final String table;
+    private final Function<Throwable, Optional<String>> loginRefusal;
+
+    /**
+     * Creates the errors of one server.
+     *
+     * @param server its description in messages
+     * @param loginRefusal the message for a failure to connect that another attempt would get too
+     */
+    public ConnectionErrors(String server, String table, Function<Throwable, Optional<String>> loginRefusal) {
+        this.server = server;
+        this.table = table;
+        this.loginRefusal = loginRefusal;
+    }
+
+    public String server() {
+        return server;
+    }
+
+    /** The error for a failure before anything was sent. */
+    public LockBackendException noConnection(Throwable failure) {
+        Optional<String> refusal = loginRefusal.apply(failure);
+        if (refusal.isPresent()) {
+            return refused(refusal.get() + reason(failure), failure);
+        }
+        String message = "no connection to " + server + reason(failure);
+        if (failure instanceof RuntimeException && sqlError(failure).isEmpty()) {
+            return new LockBackendException(
+                    message.contains(NO_ROUTE) ? Outcome.REFUSED : Outcome.NOT_APPLIED, message + OWN_THREADS, failure);
+        }
+        return new LockBackendException(Outcome.NOT_APPLIED, message, failure);
+    }
+
+    /** The error for a statement that the server may have applied. */
+    public LockBackendException unknown(String message, Throwable failure) {
+        return new LockBackendException(
+                Outcome.UNKNOWN,
+                server + " " + message + reason(failure) + "; whether the request was applied is unknown",
+                failure);
+    }
+
+    public LockBackendException deadlinePassed() {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED, "the time limit had passed before anything was sent to " + server);
+    }
+
+    public LockBackendException noAnswer() {
+        return new LockBackendException(
+                Outcome.UNKNOWN, server + " did not answer in time; whether the request was applied is unknown");
+    }
+
+    public LockBackendException poolExhausted() {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED,
+                "no connection to " + server + " became free in time; is the pool exhausted, or too small?");
+    }
+
+    /**
+     * The error for a pool that returned neither a connection nor a cause in time.
+     *
+     * @param detail the end of the message
+     */
+    public LockBackendException noConnectionInTime(String detail) {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED, "no connection to " + server + " was available in time" + detail);
+    }
+
+    public LockBackendException unsafePoolUrl(String subprotocol) {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED,
+                "no connection to " + server
+                        + "; the cause is not shown because it may contain a password: the URL of the pool does not have the"
+                        + " form jdbc:" + subprotocol + "://host:port/database?options");
+    }
+
+    public LockBackendException dataSourceClosed() {
+        return new LockBackendException(
+                Outcome.REFUSED, "the application has closed the data source that connects to " + server);
+    }
+
+    public LockBackendException otherDatabase(String product) {
+        return new LockBackendException(
+                Outcome.REFUSED,
+                "this backend supports MySQL, MariaDB and PostgreSQL only, but the data source connects to a database called "
+                        + product);
+    }
+
+    /** Sets the interrupt flag again, because the manager converts it into an {@link InterruptedException}. */
+    public LockBackendException interrupted(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new LockBackendException(
+                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + server, cause);
+    }
+
+    public LockBackendException rowLocked() {
+        return new LockBackendException(Outcome.NOT_APPLIED, server + " " + ROW_LOCKED);
+    }
+
+    public LockBackendException tokensExhausted(String lock) {
+        return new LockBackendException(
+                Outcome.REFUSED, "the fencing token of lock '" + lock + "' has reached 2^53 and cannot grow");
+    }
+
+    public IllegalStateException backendClosed() {
+        return new IllegalStateException("the backend " + server + ", table " + table + " is closed");
+    }
+
+    public LockBackendException refused(String message, Throwable failure) {
+        return new LockBackendException(Outcome.REFUSED, server + " " + message, failure);
+    }
+
+    /** The innermost cause that has an SQL state. */
+    public static Optional<SQLException> sqlError(Throwable failure) {
+        Optional<SQLException> found = Optional.empty();
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof SQLException error && error.getSQLState() != null) {
+                found = Optional.of(error);
+            }
+        }
+        return found;
+    }
+
+    /** The first line of the innermost message of JDBC, or of the failure itself. */
+    public static String reason(Throwable failure) {
+        Throwable innermost = failure;
+        for (Throwable each = failure; each != null; each = each.getCause()) {
+            if (each instanceof SQLException) {
+                innermost = each;
+            }
+        }
+        String message = String.valueOf(innermost.getMessage());
+        int end = message.indexOf('\n');
+        return ": " + (end < 0 ? message : message.substring(0, end));
+    }
+}

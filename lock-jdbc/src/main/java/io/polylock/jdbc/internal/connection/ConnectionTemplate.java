@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Deadline;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jdbi.v3.core.JdbiException;
+
+/**
+ * Borrows a connection for an operation, validates it, runs the operation, repeats it if that can help, and returns the connection
+ * unchanged. Thread-safe.
+ */
+final class ConnectionTemplate {
+
+    /**
+     * After one connection breaks, the others are probably broken too, for example after a restart of the server. For this time each is
+     * validated before use. After that the pool has replaced them.
+     */
+    private static final Duration VALIDATION_PERIOD = Duration.ofSeconds(10);
+
+    /** Failed attempts to connect are repeated for this time, for example while the server restarts. */
+    private static final Duration CONNECT_PATIENCE = Duration.ofSeconds(2);
+
+    /** The time that the pool of this backend may take to lend an idle connection, because it may have to validate it. */
+    private static final int MAXIMUM_BORROW_MILLIS =
+            ConnectionSource.POOL_TIMEOUT_MILLIS + ConnectionSource.VALIDATION_TIMEOUT_MILLIS;
+
+    private final ConnectionSource source;
+    private final Dialect dialect;
+    private final ConnectionErrors errors;
+    private final ExpiringFlag validating = new ExpiringFlag(VALIDATION_PERIOD);
+
+    /** The timeout of the socket is not enough, because it limits each wait for data, and an operation may need several. */
+    private final Watchdog watchdog = new Watchdog();
+
+    ConnectionTemplate(ConnectionSource source, Dialect dialect) {
+        this.source = source;
+        this.dialect = dialect;
+        this.errors = dialect.errors();
+    }
+
+    /**
+     * Runs an operation on the thread of its caller, if the pool of this backend has an idle connection. Returns empty, and has sent
+     * nothing, if the thread might block past the deadline.
+     */
+    <T> Optional<T> runOnCaller(PendingOperation<T> pending) {
+        Optional<BorrowedConnection> idle = borrowIdle(pending.deadline());
+        if (idle.isEmpty()) {
+            return Optional.empty();
+        }
+        BorrowedConnection borrowed = idle.get();
+        Optional<T> result;
+        try {
+            Watchdog.Watch watch =
+                    watchdog.start(pending.deadline().plus(OperationExecutor.ANSWER_GRACE), pending::abort);
+            try {
+                result = use(borrowed, pending);
+            } finally {
+                watch.end();
+            }
+        } catch (RuntimeException e) {
+            pending.end();
+            borrowed.giveBack();
+            throw e;
+        } catch (Error e) {
+            borrowed.markBroken();
+            pending.end();
+            giveBackElsewhere(borrowed);
+            throw e;
+        }
+        pending.end(); // before the connection is returned, because the watchdog must not break it for its next user
+        borrowed.giveBack();
+        return result;
+    }
+
+    /** Uses another thread, because the stack of this one may be too short after a stack overflow. */
+    private static void giveBackElsewhere(BorrowedConnection borrowed) {
+        try {
+            DaemonThreads.create("polylock-jdbc-close", borrowed::giveBack).start();
+        } catch (OutOfMemoryError | StackOverflowError noThread) {
+            borrowed.giveBack();
+        }
+    }
+
+    /** Runs an operation on a thread that may block for as long as the pool takes to return a connection. */
+    <T> T runOnWorker(PendingOperation<T> pending) {
+        while (true) {
+            BorrowedConnection borrowed = borrow(pending.deadline());
+            try {
+                Optional<T> result = use(borrowed, pending);
+                if (result.isPresent()) {
+                    return result.get();
+                }
+            } finally {
+                pending.end();
+                borrowed.giveBack();
+            }
+        }
+    }
+
+    /** Validates each connection before use for the next 10 s. */
+    void validateConnections() {
+        validating.set();
+    }
+
+    private Optional<BorrowedConnection> borrowIdle(Deadline deadline) {
+        if (!source.pool().hasIdleConnection() || deadline.remainingMillis() < MAXIMUM_BORROW_MILLIS) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(borrowOnce());
+        } catch (SQLException e) {
+            return Optional.empty(); // the worker thread reports the cause
+        }
+    }
+
+    private BorrowedConnection borrow(Deadline deadline) {
+        Deadline patience = deadline.within(CONNECT_PATIENCE);
+        while (true) {
+            if (source.pool().isClosed()) {
+                throw errors.dataSourceClosed();
+            }
+            try {
+                return borrowOnce();
+            } catch (SQLTransientConnectionException e) {
+                if (deadline.hasPassed() || !source.pool().isConnecting(patience)) {
+                    throw noConnection(e);
+                }
+            } catch (SQLException | RuntimeException e) {
+                throw noConnection(e);
+            }
+        }
+    }
+
+    /**
+     * The pool of this backend fails as late as its validation only if an idle connection did not answer. A firewall has then probably
+     * dropped the others too, and validating each would take longer than a request may.
+     */
+    private BorrowedConnection borrowOnce() throws SQLException {
+        Deadline validation = Deadline.in(Duration.ofMillis(ConnectionSource.VALIDATION_TIMEOUT_MILLIS));
+        try {
+            return new BorrowedConnection(source.forOperations().getConnection());
+        } catch (SQLTransientConnectionException e) {
+            if (validation.hasPassed()) {
+                source.pool().replaceConnections();
+            }
+            throw e;
+        }
+    }
+
+    private LockBackendException noConnection(Exception failure) {
+        PoolState pool = source.pool();
+        return pool.isClosed()
+                ? errors.dataSourceClosed()
+                : pool.noConnection(
+                        errors, pool.failure().<Exception>map(known -> known).orElse(failure));
+    }
+
+    /** Returns empty, and has sent nothing, if the connection is broken or in a transaction, so that another one is needed. */
+    private <T> Optional<T> use(BorrowedConnection borrowed, PendingOperation<T> pending) {
+        if (!pending.start(borrowed) || pending.deadline().hasPassed()) {
+            throw errors.deadlinePassed();
+        }
+        try {
+            return isUsable(borrowed, pending.deadline()) ? Optional.of(execute(borrowed, pending)) : Optional.empty();
+        } catch (LockBackendException e) {
+            throw e;
+        } catch (RuntimeException | Error e) {
+            // the driver may have read only part of the answer, for example after a stack overflow
+            borrowed.abandonStatement(pending.permit());
+            throw e;
+        }
+    }
+
+    private boolean isUsable(BorrowedConnection borrowed, Deadline deadline) {
+        try {
+            if (!borrowed.isIdle(dialect)) {
+                return false;
+            }
+            borrowed.prepare(deadline);
+            if (!validating.isSet()) {
+                return true;
+            }
+            if (!borrowed.isAlive(dialect)) {
+                return false;
+            }
+            BorrowedConnection.limitWait(borrowed.connection(), deadline);
+            return true;
+        } catch (SQLException e) {
+            borrowed.markBroken();
+            throw errors.noConnection(e);
+        }
+    }
+
+    private <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) {
+        try {
+            return dialect.execute(borrowed, pending);
+        } catch (SQLException | JdbiException e) {
+            LockBackendException failure = dialect.statementFailed(e);
+            if (failure.outcome() == Outcome.UNKNOWN) {
+                borrowed.abandonStatement(pending.permit());
+                validateConnections();
+            } else if (borrowed.isServerReadOnly()) {
+                source.pool().replaceConnections();
+                validateConnections();
+            }
+            throw failure;
+        }
+    }
+}

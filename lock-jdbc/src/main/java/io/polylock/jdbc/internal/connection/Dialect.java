@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.LockBackendException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** What the handling of connections needs to know about a database. Implementations are thread-safe. */
+public interface Dialect {
+
+    ConnectionErrors errors();
+
+    /** Whether a statement would be committed by itself. In an open transaction a lock would stay invisible to others. */
+    boolean isIdle(Connection connection) throws SQLException;
+
+    /** Sends a request that changes nothing. */
+    void ping(Connection connection) throws SQLException;
+
+    /** The request that ends the statement of a connection after that was closed. Empty if the dialect ends its statements before. */
+    Optional<Cancellation.Request> cancellation(Connection connection) throws SQLException;
+
+    /** Runs an operation, and repeats it if the server has rolled it back and another attempt can help. */
+    <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException;
+
+    /** Converts a failure after a statement was sent. The outcome is unknown unless the server has rolled the statement back. */
+    LockBackendException statementFailed(Throwable failure);
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.internal.support.Deadline;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** An operation with its deadline, its permit and its result, which may come from a worker thread. Thread-safe. */
+public final class PendingOperation<T> {
+
+    private enum State {
+        /** The worker has no connection yet. */
+        QUEUED,
+        /** The statement may have been sent. */
+        RUNNING,
+        /** The caller gave up before anything was sent. */
+        CANCELLED
+    }
+
+    private final OperationExecutor.Operation<T> operation;
+    private final Deadline deadline;
+    private final ConnectionPermit permit;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+
+    // guarded by this
+    private State state = State.QUEUED;
+    private Optional<BorrowedConnection> connection = Optional.empty();
+
+    PendingOperation(OperationExecutor.Operation<T> operation, Deadline deadline, ConnectionPermit permit) {
+        this.operation = operation;
+        this.deadline = deadline;
+        this.permit = permit;
+    }
+
+    public OperationExecutor.Operation<T> operation() {
+        return operation;
+    }
+
+    public Deadline deadline() {
+        return deadline;
+    }
+
+    public ConnectionPermit permit() {
+        return permit;
+    }
+
+    CompletableFuture<T> result() {
+        return result;
+    }
+
+    /** To be called by the worker before it sends anything. Returns false if the caller has given up. */
+    synchronized boolean start(BorrowedConnection borrowed) {
+        if (state == State.CANCELLED) {
+            return false;
+        }
+        state = State.RUNNING;
+        connection = Optional.of(borrowed);
+        return true;
+    }
+
+    /** To be called by the worker when it no longer uses the connection. */
+    synchronized void end() {
+        connection = Optional.empty();
+    }
+
+    synchronized boolean isQueued() {
+        return state == State.QUEUED;
+    }
+
+    /** To be called by the caller. Returns true if nothing was sent and nothing will be. */
+    synchronized boolean cancel() {
+        if (state == State.QUEUED) {
+            state = State.CANCELLED;
+        }
+        return state == State.CANCELLED;
+    }
+
+    /** To be called by the caller when the deadline has passed. Breaks the connection, so that the worker returns. */
+    synchronized void abort() {
+        connection.ifPresent(BorrowedConnection::abortInBackground);
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import io.polylock.jdbc.internal.table.TableBackend;
+import io.polylock.jdbc.internal.table.TableSettings;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.Fencing;
+import io.polylock.spi.Handover;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Keeps locks in a table of MySQL or MariaDB. Thread-safe. */
+public final class MySqlBackend implements TableBackend {
+
+    private static final Duration CREATION_TIME_LIMIT = Duration.ofSeconds(10);
+
+    private final MySqlTable table;
+    private final OperationExecutor executor;
+    private final MySqlLeases leases;
+    private final PolledSignals signals;
+    private final IdleRowCleanup cleanup;
+    private final Runnable closeConnections;
+    private final String description;
+    private final List<BackendFeature> features = new ArrayList<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    /**
+     * Uses the connections of a source.
+     *
+     * @param server the description of the server in messages
+     */
+    public MySqlBackend(ConnectionSource connections, TableSettings settings, String server) {
+        MySqlErrors errors = new MySqlErrors(settings.table(), server);
+        TimedStatements timed = new TimedStatements(errors.general());
+        this.table = new MySqlTable(settings.table(), timed, errors);
+        this.executor = new OperationExecutor(connections, new MySqlDialect(errors, table));
+        this.leases = new MySqlLeases(table, timed, errors);
+        this.signals = new PolledSignals(table, executor, settings.pollInterval());
+        this.cleanup = new IdleRowCleanup(new MySqlRowDeletion(table, timed), executor, settings.retention());
+        this.closeConnections = connections.onClose();
+        this.description = server + ", table " + MySqlTable.shown(settings.table());
+        features.add(new FencedHandover());
+        features.add(new MySqlBatchRenewal(table, timed, executor, errors.general()));
+        features.add(new MySqlInspection(table, timed, executor));
+        if (connections.canListen()) {
+            features.add(signals);
+        }
+    }
+
+    @Override
+    public void createTable() {
+        executor.run(Deadline.in(CREATION_TIME_LIMIT), table::create);
+    }
+
+    @Override
+    public long deleteIdleRows(Duration retention) {
+        return cleanup.run(retention);
+    }
+
+    @Override
+    public Acquisition tryAcquire(LockRequest request) {
+        Interest interest = signals.interestIn(request.name());
+        Acquisition answer = executor.runOnUnreservedConnection(
+                Deadline.in(request.answerWithin()),
+                (connection, deadline) -> leases.acquire(connection, request, interest, deadline));
+        signals.answered(request.name(), answer);
+        cleanup.startIfDue(request.name());
+        return answer;
+    }
+
+    @Override
+    public Ownership renew(LockRequest request) {
+        return executor.run(
+                Deadline.in(request.answerWithin()),
+                (connection, deadline) -> leases.renew(connection, request, deadline));
+    }
+
+    @Override
+    public Ownership release(LockRequest request) {
+        MySqlLeases.Result result = executor.run(
+                Deadline.in(request.answerWithin()),
+                (connection, deadline) -> leases.release(connection, request, deadline));
+        if (result.ownership() == Ownership.HELD) {
+            signals.released(request.name(), result.ofOthers());
+        }
+        return result.ownership();
+    }
+
+    @Override
+    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        return BackendFeature.find(features, type);
+    }
+
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            signals.close();
+            cleanup.runAtClose();
+            executor.close();
+            closeConnections.run();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return description;
+    }
+
+    private final class FencedHandover implements Fencing, Handover {
+
+        @Override
+        public Acquisition handOver(OwnerToken giver, LockRequest heir) {
+            Acquisition answer = executor.run(
+                    Deadline.in(heir.answerWithin()),
+                    (connection, deadline) -> leases.handOver(connection, giver, heir, deadline));
+            signals.answered(heir.name(), answer);
+            return answer;
+        }
+    }
+}

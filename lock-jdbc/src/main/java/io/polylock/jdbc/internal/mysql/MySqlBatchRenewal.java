@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.ConnectionErrors;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.Renewals;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Renews several leases in one statement. If that fails, a row may be locked, so it is repeated for the rows that are not. Another
+ * statement finds out which leases were not renewed. Thread-safe.
+ */
+record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecutor executor, ConnectionErrors errors)
+        implements BatchRenewal {
+
+    /** One locked row may delay the other renewals for this part of the time. */
+    private static final int WAIT_PARTS = 4;
+
+    @Override
+    public List<RenewResult> renewAll(List<LockRequest> requests) {
+        if (requests.isEmpty()) {
+            return List.of();
+        }
+        Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
+        try {
+            int count = executor.run(
+                    deadline,
+                    (connection, end) -> renew(connection, requests, end.share(WAIT_PARTS, Duration.ZERO), end));
+            return count == requests.size()
+                    ? Collections.nCopies(count, new RenewResult.Answered(Ownership.HELD))
+                    : results(requests, request -> new RenewResult.Answered(Ownership.HELD), deadline);
+        } catch (LockBackendException e) {
+            return e.outcome() == Outcome.REFUSED
+                    ? Renewals.allFailed(requests, e)
+                    : renewUnlocked(requests, e, deadline);
+        }
+    }
+
+    /** A lease whose row was left out gets the failure of the first attempt. */
+    private List<RenewResult> renewUnlocked(List<LockRequest> requests, LockBackendException first, Deadline deadline) {
+        try {
+            Set<String> attempted = executor.run(deadline, (connection, end) -> {
+                Set<String> unlocked = table.unlocked(connection, names(requests), end);
+                List<LockRequest> others = requests.stream()
+                        .filter(request -> unlocked.contains(request.name().value()))
+                        .toList();
+                if (!others.isEmpty()) {
+                    renew(connection, others, end, end);
+                }
+                return unlocked;
+            });
+            return results(
+                    requests,
+                    request -> attempted.contains(request.name().value())
+                            ? new RenewResult.Answered(Ownership.HELD)
+                            : new RenewResult.Failed(first),
+                    deadline);
+        } catch (LockBackendException e) {
+            return Renewals.allFailed(requests, first.outcome() == Outcome.UNKNOWN ? first : e);
+        }
+    }
+
+    /** Returns the number of renewed leases. A statement changes a row only once, so a lease that occurs twice gets its longer TTL. */
+    private int renew(Connection connection, List<LockRequest> requests, Deadline onServer, Deadline deadline)
+            throws SQLException {
+        Map<String, LockRequest> leases = requests.stream()
+                .collect(Collectors.toMap(
+                        request -> request.owner().value() + request.name(),
+                        request -> request,
+                        BinaryOperator.maxBy(Comparator.comparing(LockRequest::ttl))));
+        BoundSql sql = table.statements(connection, deadline).renewAll(leases.values());
+        return timed.update(connection, sql, onServer, deadline).count();
+    }
+
+    /**
+     * Reads the owners after a renewal.
+     *
+     * @param ifHeld the result for a request whose owner holds the lock
+     */
+    private List<RenewResult> results(
+            List<LockRequest> requests, Function<LockRequest, RenewResult> ifHeld, Deadline deadline) {
+        Map<String, LockRow> rows;
+        try {
+            rows = executor.run(deadline, (connection, end) -> table.rows(connection, names(requests), end));
+        } catch (LockBackendException e) {
+            return Renewals.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));
+        }
+        return requests.stream()
+                .map(request -> Optional.ofNullable(rows.get(request.name().value()))
+                        .filter(LockRow::isHeld)
+                        .map(row -> row.owner().equals(request.owner().value())
+                                ? ifHeld.apply(request)
+                                : new RenewResult.Answered(Ownership.OTHER_OWNER))
+                        .orElse(new RenewResult.Answered(Ownership.ABSENT)))
+                .toList();
+    }
+
+    private static List<String> names(List<LockRequest> requests) {
+        return requests.stream().map(request -> request.name().value()).toList();
+    }
+}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import static io.polylock.jdbc.internal.connection.ConnectionErrors.reason;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.jdbc.internal.connection.ConnectionErrors;
+import io.polylock.jdbc.internal.table.LockTable;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Converts errors of MySQL and MariaDB, by their numbers. Only the listed ones are known to have rolled their statement back. After any
+ * other the outcome is unknown, because a server also reports errors of a commit.
+ */
+public final class MySqlErrors {
+
+    /** A lock wait timeout, and MariaDB's {@code max_statement_time}. */
+    private static final Set<Integer> WAITED_TOO_LONG = Set.of(1205, 1969);
+
+    /** A deadlock, and a row that has changed since the snapshot of the statement. */
+    private static final Set<Integer> CONFLICT = Set.of(1213, 1020);
+
+    /** The last one is the overflow of {@link MySqlStatements#WRITABLE}. */
+    private static final Set<Integer> READ_ONLY = Set.of(1290, 1792, 1836, 1690);
+
+    /** No space or memory, a changed table definition, a node of Galera that is not ready, and limits of the user. */
+    private static final Set<Integer> TEMPORARY = Set.of(1021, 1037, 1041, 1114, 1412, 1615, 1047, 1226, 1461, 3024);
+
+    private static final Set<Integer> WRONG_STRUCTURE = Set.of(1054, 1176, 1364, 1406);
+    private static final Set<Integer> CHECK_VIOLATED = Set.of(3819, 4025);
+    private static final Set<Integer> NO_RIGHT = Set.of(1142, 1143);
+    private static final int NO_TABLE = 1146;
+    private static final int STATEMENT_LOG = 1665;
+
+    private static final Map<Integer, String> LOGIN = Map.of(
+            1044, "does not grant this user the database",
+            1045, "refused the user name or password",
+            1698, "refused the user name or password",
+            1049, "has no such database",
+            1130, "does not accept this host",
+            1820, "demands a new password",
+            1862, "demands a new password",
+            3118, "has locked the account",
+            4151, "has locked the account");
+
+    private final ConnectionErrors general;
+
+    MySqlErrors(LockTable table, String server) {
+        this.general = new ConnectionErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal);
+    }
+
+    /** What the server said about a login that another attempt would not change. Empty for other failures. */
+    public static Optional<String> loginRefusal(Throwable failure) {
+        boolean needsKey = reason(failure)
+                .matches("(?s).*(Public Key Retrieval is not allowed|RSA public key is not available).*");
+        return needsKey
+                ? Optional.of(
+                        "needs TLS or its public key for this login (set sslMode, or allowPublicKeyRetrieval=true)")
+                : Optional.ofNullable(LOGIN.get(number(failure)));
+    }
+
+    static boolean isConflict(Throwable failure) {
+        return CONFLICT.contains(number(failure));
+    }
+
+    static boolean isReadOnly(Throwable failure) {
+        return READ_ONLY.contains(number(failure));
+    }
+
+    static boolean isTokenLimit(Throwable failure) {
+        return CHECK_VIOLATED.contains(number(failure));
+    }
+
+    /** The errors that are the same on all databases. */
+    ConnectionErrors general() {
+        return general;
+    }
+
+    /**
+     * The error for a failure after the statement was sent.
+     *
+     * @param table its name in a statement
+     */
+    LockBackendException statementFailed(Throwable failure, String table) {
+        int number = number(failure);
+        if (WAITED_TOO_LONG.contains(number) || CONFLICT.contains(number)) {
+            return notApplied(ConnectionErrors.ROW_LOCKED + reason(failure), failure);
+        }
+        if (READ_ONLY.contains(number)) {
+            return notApplied("is read-only: a replica, a server with read_only = ON, or a read-only session", failure);
+        }
+        if (TEMPORARY.contains(number)) {
+            return notApplied("answered with an error" + reason(failure), failure);
+        }
+        return refusal(number, reason(failure), table)
+                .map(message -> general.refused(message, failure))
+                .orElseGet(() -> general.unknown(number > 0 ? "answered with an error" : "gave no answer", failure));
+    }
+
+    LockBackendException noTable(String table) {
+        return refused("has no table " + table
+                + " that this user may read; grant SELECT, INSERT, UPDATE and DELETE on it, or create it:\n"
+                + MySqlTable.creation(table));
+    }
+
+    /**
+     * The error for a table that cannot keep locks safely.
+     *
+     * @param faults what it has or lacks
+     */
+    LockBackendException wrongTable(String table, String faults) {
+        return refused(wrongStructure(table, ": it " + faults));
+    }
+
+    LockBackendException noDatabase() {
+        return refused("has no current database; name one in the URL, or name the table as database.table");
+    }
+
+    /** The error for a changed row without an answer in its key. */
+    LockBackendException noKey(String table) {
+        return new LockBackendException(
+                Outcome.UNKNOWN,
+                general.server() + " did not report the result of a statement; remove all triggers from " + table
+                        + ", and do not connect through a proxy that changes LAST_INSERT_ID");
+    }
+
+    private static Optional<String> refusal(int number, String reason, String table) {
+        if (NO_RIGHT.contains(number)) {
+            return Optional.of(
+                    "does not grant this user the rights that locks need (SELECT, INSERT, UPDATE and DELETE on " + table
+                            + ", and CREATE if there is no table)" + reason);
+        }
+        if (WRONG_STRUCTURE.contains(number)) {
+            return Optional.of(wrongStructure(table, reason));
+        }
+        return switch (number) {
+            case NO_TABLE -> Optional.of("has no table " + table + "; this creates it:\n" + MySqlTable.creation(table));
+            case STATEMENT_LOG ->
+                Optional.of(
+                        "cannot write with binlog_format = STATEMENT in a session with READ COMMITTED; use ROW, or REPEATABLE READ");
+            default -> Optional.ofNullable(LOGIN.get(number)).map(message -> message + reason);
+        };
+    }
+
+    private static String wrongStructure(String table, String reason) {
+        return "has a table " + table + " with the wrong structure" + reason
+                + "; correct or rename it. This creates the right one:\n" + MySqlTable.creation(table);
+    }
+
+    private LockBackendException refused(String message) {
+        return new LockBackendException(Outcome.REFUSED, general.server() + " " + message);
+    }
+
+    private LockBackendException notApplied(String message, Throwable failure) {
+        return new LockBackendException(Outcome.NOT_APPLIED, general.server() + " " + message, failure);
+    }
+
+    /** The number of the server's error, or at most 0 for an error of the driver. */
+    private static int number(Throwable failure) {
+        return ConnectionErrors.sqlError(failure)
+                .map(SQLException::getErrorCode)
+                .orElse(0);
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.Fencing;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.OptionalLong;
+
+/**
+ * Acquires, renews, hands over and releases leases, each in one statement. The answer is the key of the reply and never the count of rows,
+ * which depends on an option of the driver. If a statement has changed nothing and has no key, a read tells why. Thread-safe.
+ */
+record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) {
+
+    /** The result of a renewal or a release, and whether another client waits for the lock. */
+    record Result(Ownership ownership, Interest ofOthers) {}
+
+    Acquisition acquire(Connection connection, LockRequest request, Interest interest, Deadline deadline)
+            throws SQLException {
+        return grant(connection, table.statements(connection, deadline).acquire(request, interest), request, deadline);
+    }
+
+    Acquisition handOver(Connection connection, OwnerToken giver, LockRequest heir, Deadline deadline)
+            throws SQLException {
+        return grant(connection, table.statements(connection, deadline).handOver(giver, heir), heir, deadline);
+    }
+
+    Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        return change(connection, table.statements(connection, deadline).renew(request), request, deadline)
+                .ownership();
+    }
+
+    Result release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        return change(connection, table.statements(connection, deadline).release(request), request, deadline);
+    }
+
+    private Acquisition grant(Connection connection, BoundSql sql, LockRequest request, Deadline deadline)
+            throws SQLException {
+        long key;
+        try {
+            key = key(connection, sql, deadline);
+        } catch (SQLException e) {
+            if (MySqlErrors.isTokenLimit(e)) {
+                throw errors.general().tokensExhausted(request.name().value());
+            }
+            throw e;
+        }
+        if (key == 0) {
+            long micros = table.lease(connection, request.name(), deadline)
+                    .map(LockRow::remainingMicros)
+                    .orElse(0L);
+            return new Acquisition.Contended(LockRow.remaining(micros));
+        }
+        if (key >= MySqlStatements.CONTENDED) {
+            return new Acquisition.Contended(LockRow.remaining(key - MySqlStatements.CONTENDED));
+        }
+        if (key >= Fencing.TOKEN_LIMIT) { // the table lacks its check
+            throw errors.general().tokensExhausted(request.name().value());
+        }
+        return new Acquisition.Granted(OptionalLong.of(key));
+    }
+
+    private Result change(Connection connection, BoundSql sql, LockRequest request, Deadline deadline)
+            throws SQLException {
+        long key = key(connection, sql, deadline);
+        if (key == 0) {
+            boolean isTaken = table.lease(connection, request.name(), deadline)
+                    .filter(row -> !row.owner().equals(request.owner().value()))
+                    .isPresent();
+            return new Result(isTaken ? Ownership.OTHER_OWNER : Ownership.ABSENT, Interest.NONE);
+        }
+        return new Result(
+                key == MySqlStatements.OTHER_OWNER ? Ownership.OTHER_OWNER : Ownership.HELD,
+                key == MySqlStatements.HELD_WITH_WAITERS ? Interest.WAITS : Interest.NONE);
+    }
+
+    /** Returns 0 if the statement has changed nothing and has no key. */
+    private long key(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
+        TimedStatements.Reply reply = timed.update(connection, sql, deadline);
+        if (reply.key() == 0 && reply.count() > 0) {
+            table.forgetCheck();
+            throw errors.noKey(table.name());
+        }
+        return reply.key();
+    }
+}

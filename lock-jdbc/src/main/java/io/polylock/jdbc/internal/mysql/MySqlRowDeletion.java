@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** A step of the cleanup. It finds the idle rows by a read that locks nothing, and deletes those that are not locked. Thread-safe. */
+record MySqlRowDeletion(MySqlTable table, TimedStatements timed) implements IdleRowCleanup.Step {
+
+    /** MariaDB turns a list of 1,000 values into a subquery, which may lock other rows. */
+    private static final int BATCH = 500;
+
+    @Override
+    public IdleRowCleanup.Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
+            throws SQLException {
+        MySqlStatements statements = table.statements(connection, deadline);
+        List<Map.Entry<String, Boolean>> rows = timed.query(
+                connection,
+                statements.idleness(after, unusedFor, BATCH),
+                deadline,
+                row -> Map.entry(LockRow.text(row, 1), row.getBoolean(2)));
+        List<String> idle =
+                rows.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
+        Set<String> unlocked = idle.isEmpty() ? Set.of() : table.unlocked(connection, idle, deadline);
+        return new IdleRowCleanup.Batch(
+                rows.stream().skip(BATCH - 1).findFirst().map(Map.Entry::getKey),
+                unlocked.isEmpty()
+                        ? 0
+                        : timed.update(connection, statements.deleteIdle(unlocked, unusedFor), deadline)
+                                .count());
+    }
+}

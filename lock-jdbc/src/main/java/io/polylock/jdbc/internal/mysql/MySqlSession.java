@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.OptionalInt;
+
+/** Commands that concern the session of a connection, and no lock. */
+public final class MySqlSession {
+
+    private static final int TRANSACTION_IN_PROGRESS = 1568;
+    private static final Duration PROBE_TIME_LIMIT = Duration.ofSeconds(2);
+
+    private MySqlSession() {}
+
+    /** Whether no transaction is open, and the driver knows the autocommit mode of the session. */
+    public static boolean isIdle(Connection connection) throws SQLException {
+        OptionalInt status = ServerStatus.of(connection);
+        int flags = status.isPresent() ? status.getAsInt() : askServer(connection);
+        return (flags & ServerStatus.IN_TRANSACTION) == 0
+                && ((flags & ServerStatus.AUTOCOMMIT) != 0 || !connection.getAutoCommit());
+    }
+
+    /** Lets the server end a wait for a row or a table after 1 s, the least that it permits. Only for the backend's own pool. */
+    static Connection setUp(Connection opened) throws SQLException {
+        execute(opened, "SET SESSION innodb_lock_wait_timeout = 1, SESSION lock_wait_timeout = 1");
+        return opened;
+    }
+
+    static void execute(Connection connection, String command) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(command);
+        }
+    }
+
+    /** Costs two round trips. MySQL has no variable for an open transaction, but refuses SET TRANSACTION in one. */
+    private static int askServer(Connection connection) throws SQLException {
+        int networkTimeout = connection.getNetworkTimeout();
+        BorrowedConnection.limitWait(connection, Deadline.in(PROBE_TIME_LIMIT));
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SET TRANSACTION READ WRITE");
+            try (ResultSet row = statement.executeQuery("SELECT @@autocommit")) {
+                int flags = row.next() && row.getBoolean(1) ? ServerStatus.AUTOCOMMIT : 0;
+                connection.setNetworkTimeout(Runnable::run, networkTimeout);
+                return flags;
+            }
+        } catch (SQLException e) {
+            if (e.getErrorCode() == TRANSACTION_IN_PROGRESS) {
+                return ServerStatus.IN_TRANSACTION;
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import static io.polylock.jdbc.internal.mysql.BoundSql.bytes;
+
+import io.polylock.jdbc.internal.table.NamedParameters;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * The SQL of all operations, for MySQL and MariaDB alike. Immutable.
+ *
+ * <ul>
+ *   <li>A lock is held while {@code expires} is in the future. Times are microseconds of UTC, so no time zone affects them. The server
+ *       reads its clock once, at the start of a statement. A wait for the row therefore shortens a lease, which is safe, because the
+ *       holder counts from before its request.
+ *   <li>A write has no result rows. It passes its answer to {@code LAST_INSERT_ID}, and the server returns that as the generated key.
+ *   <li>An assignment sees the earlier ones of its statement, unless MariaDB runs with SIMULTANEOUS_ASSIGNMENT. Their order gives the
+ *       same result in both modes.
+ * </ul>
+ */
+final class MySqlStatements {
+
+    /** Keys from this value on mean that another owner holds the lock. The rest is its remaining time. */
+    static final long CONTENDED = 1L << 62;
+
+    /** The key of a renewal or a release that has found the lease of another owner. */
+    static final long OTHER_OWNER = 2;
+
+    /** The key of a release for whose lock another client waits. */
+    static final long HELD_WITH_WAITERS = 3;
+
+    /** True, or an overflow error on a read-only server. Without it an administrator would get locks there. */
+    static final String WRITABLE = "9223372036854775807 + (CONCAT(@@read_only) NOT IN ('0', 'OFF')) > 0";
+
+    private static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+    private static final String IDLE = "GREATEST(expires, token) < " + NOW + " - ?";
+    private static final String ROW = "SELECT name, owner, label, token, GREATEST(expires, 0) - " + NOW + " FROM ";
+
+    private final String table;
+    private final String writable;
+    private final NamedParameters acquire;
+    private final NamedParameters handOver;
+    private final NamedParameters renew;
+    private final NamedParameters release;
+
+    /**
+     * Creates the statements of a table.
+     *
+     * @param table quoted, with its database
+     * @param writable {@link #WRITABLE}, or a condition that is always true
+     */
+    MySqlStatements(String table, String writable) {
+        this.table = table;
+        this.writable = writable;
+        this.acquire = parse(
+                """
+                INSERT INTO $TABLE (name, owner, label, token, expires)
+                VALUES (:name, :owner, :label, LAST_INSERT_ID($NOW), IF($WRITABLE, $NOW + :ttl, 0))
+                ON DUPLICATE KEY UPDATE
+                token = CASE WHEN expires <= $NOW THEN $NEXT WHEN owner = :owner THEN LAST_INSERT_ID(token) ELSE $BUSY END,
+                has_waiters = IF(expires <= $NOW, 0, has_waiters OR (:waits AND owner <> :owner)),
+                label = IF(expires <= $NOW, :label, label), owner = IF(expires <= $NOW, :owner, owner),
+                expires = IF(expires <= $NOW OR owner = :owner, $LATER, expires)""");
+        this.handOver = parse(
+                """
+                UPDATE $TABLE SET token = CASE owner WHEN :giver THEN $NEXT WHEN :owner THEN LAST_INSERT_ID(token) ELSE $BUSY END,
+                expires = CASE owner WHEN :giver THEN $NOW + :ttl WHEN :owner THEN $LATER ELSE expires END,
+                label = IF(owner = :giver, :label, label), owner = IF(owner = :giver, :owner, owner)
+                WHERE $WRITABLE AND name = :name AND expires > $NOW""");
+        this.renew = parse(
+                """
+                UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF(owner = :owner, 1, 2)) = 2, expires, $LATER)
+                WHERE $WRITABLE AND name = :name AND expires > $NOW""");
+        // stores 0 and not the time, because a renewal that has started before and waits for the row would restore the
+        // lease
+        this.release = parse(
+                """
+                UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF(owner = :owner, IF(has_waiters, 3, 1), 2)) = 2, expires, 0)
+                WHERE $WRITABLE AND name = :name AND expires > $NOW""");
+    }
+
+    /** The key is the fencing token, or at least {@link #CONTENDED}. */
+    BoundSql acquire(LockRequest request, Interest interest) {
+        Map<String, Object> values = values(request);
+        values.put("waits", interest == Interest.WAITS ? 1 : 0);
+        return BoundSql.of(acquire, values);
+    }
+
+    /** The key is that of {@link #acquire}. There is none if the lock is free. */
+    BoundSql handOver(OwnerToken giver, LockRequest heir) {
+        Map<String, Object> values = values(heir);
+        values.put("giver", bytes(giver.value()));
+        return BoundSql.of(handOver, values);
+    }
+
+    /** There is no key if the lock is free. */
+    BoundSql renew(LockRequest request) {
+        return BoundSql.of(renew, values(request));
+    }
+
+    /** There is no key if the lock is free. */
+    BoundSql release(LockRequest request) {
+        return BoundSql.of(release, values(request));
+    }
+
+    /** Renews leases in the order of their names, so that two such statements cannot deadlock. The count is that of the renewed ones. */
+    BoundSql renewAll(Collection<LockRequest> requests) {
+        return new BoundSql(
+                expand(
+                        "UPDATE (SELECT CAST(? AS BINARY) n, CAST(? AS BINARY) o, ? ttl"
+                                + " UNION ALL SELECT ?, ?, ?".repeat(requests.size() - 1)
+                                + ") r STRAIGHT_JOIN $TABLE l FORCE INDEX (PRIMARY) ON l.name = r.n"
+                                + " SET l.expires = GREATEST(l.expires + 1, $NOW + r.ttl) WHERE $WRITABLE AND l.owner = r.o AND l.expires > $NOW"),
+                requests.stream()
+                        .sorted(Comparator.comparing(request -> request.name().value()))
+                        .flatMap(request -> Stream.<Object>of(
+                                bytes(request.name().value()),
+                                bytes(request.owner().value()),
+                                request.ttlMicros()))
+                        .toList());
+    }
+
+    /** Ends a lease if it is still that of a row that was read before. The count is then 1. */
+    BoundSql revoke(LockRow lease) {
+        return new BoundSql(
+                expand("UPDATE $TABLE SET expires = 0 WHERE $WRITABLE AND name = ? AND token = ? AND expires > $NOW"),
+                List.of(bytes(lease.name()), lease.token()));
+    }
+
+    /** Reads {@link LockRow}s, and waits for no other transaction. */
+    BoundSql rows(Collection<String> names) {
+        return withNames(ROW + table + " WHERE name IN ", names, "");
+    }
+
+    /** Reads those {@link LockRow}s that no other transaction has locked. */
+    BoundSql unlockedRows(Collection<String> names) {
+        return withNames(ROW + table + " FORCE INDEX (PRIMARY) WHERE name IN ", names, " FOR UPDATE SKIP LOCKED");
+    }
+
+    /** Reads the {@link LockRow}s of held locks after a name. */
+    BoundSql heldRows(byte[] after, int limit) {
+        return new BoundSql(
+                ROW + table + " WHERE name >= ? AND expires > " + NOW + " ORDER BY name LIMIT ?",
+                List.of(successor(after), limit));
+    }
+
+    /** Reads the next names, and whether their rows are idle. A token that is ahead of the clock keeps its row. */
+    BoundSql idleness(String after, Duration unusedFor, int limit) {
+        return new BoundSql(
+                "SELECT name, " + IDLE + " FROM " + table + " WHERE name >= ? ORDER BY name LIMIT ?",
+                List.of(TimeUnit.MICROSECONDS.convert(unusedFor), successor(bytes(after)), limit));
+    }
+
+    /** Deletes those rows that are still idle. Only the syntax for several tables accepts the hint. */
+    BoundSql deleteIdle(Collection<String> names, Duration unusedFor) {
+        BoundSql delete = withNames(
+                expand("DELETE $TABLE FROM $TABLE FORCE INDEX (PRIMARY) WHERE $WRITABLE AND name IN "),
+                names,
+                " AND " + IDLE);
+        return new BoundSql(
+                delete.text(),
+                Stream.concat(delete.values().stream(), Stream.of(TimeUnit.MICROSECONDS.convert(unusedFor)))
+                        .toList());
+    }
+
+    private static BoundSql withNames(String before, Collection<String> names, String after) {
+        return new BoundSql(
+                before + "(?" + ", ?".repeat(names.size() - 1) + ")" + after,
+                names.stream().map(BoundSql::bytes).toList());
+    }
+
+    /** The smallest larger name. It is never empty, which MariaDB may be set to treat as null. */
+    private static byte[] successor(byte[] name) {
+        return Arrays.copyOf(name, name.length + 1);
+    }
+
+    private static Map<String, Object> values(LockRequest request) {
+        Map<String, Object> values = new HashMap<>();
+        values.put("name", bytes(request.name().value()));
+        values.put("owner", bytes(request.owner().value()));
+        values.put("label", bytes(request.label()));
+        values.put("ttl", request.ttlMicros());
+        return values;
+    }
+
+    /** The table comes last, because the name of a database may look like a parameter. */
+    private NamedParameters parse(String sql) {
+        NamedParameters parsed = NamedParameters.of(sql.replace("$NEXT", "LAST_INSERT_ID(GREATEST(token + 1, $NOW))")
+                // keeps the token, and reports the remaining time
+                .replace("$BUSY", "LEAST(token, LAST_INSERT_ID((1 << 62) | (expires - $NOW)))")
+                // changes the row in any case, because a driver may drop the key of an unchanged one
+                .replace("$LATER", "GREATEST(expires + 1, $NOW + :ttl)"));
+        return new NamedParameters(expand(parsed.text()), parsed.names());
+    }
+
+    private String expand(String sql) {
+        return sql.replace("$NOW", NOW).replace("$WRITABLE", writable).replace("$TABLE", table);
+    }
+}

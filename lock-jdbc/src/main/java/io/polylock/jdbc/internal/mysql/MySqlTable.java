@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.SchemaFile;
+import io.polylock.spi.LockName;
+import java.lang.System.Logger.Level;
+import java.net.URLDecoder;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Finds and checks the lock table before the first operation, and again after the server refused one. Thread-safe. */
+final class MySqlTable {
+
+    private static final SchemaFile SCHEMA_FILE = new SchemaFile("polylock-mysql.sql", "polylock");
+    private static final Pattern DATABASE_OF_URL = Pattern.compile("[^/]*//[^/?]*/([^/?]+)(?:\\?.*)?");
+    private static final BoundSql SETTINGS = new BoundSql(
+            "SELECT DATABASE(), @@log_bin AND @@binlog_format = 'STATEMENT', @@innodb_flush_log_at_trx_commit",
+            List.of());
+
+    private final LockTable table;
+    private final TimedStatements timed;
+    private final MySqlErrors errors;
+    private volatile Optional<Server> server = Optional.empty();
+    private volatile Optional<MySqlStatements> checked = Optional.empty();
+
+    /**
+     * What the first connection has told.
+     *
+     * @param database of the table; it never changes, because all requests must use the same table
+     */
+    private record Server(String database, String writable, int flushSetting) {}
+
+    MySqlTable(LockTable table, TimedStatements timed, MySqlErrors errors) {
+        this.table = table;
+        this.timed = timed;
+        this.errors = errors;
+    }
+
+    /** The name as the user gave it, for messages. */
+    static String shown(LockTable table) {
+        return table.otherSchema().map(database -> database + ".").orElse("") + table.name();
+    }
+
+    /** The SQL that creates a table if there is none. */
+    static String creation(String quotedTable) {
+        return SCHEMA_FILE.statement(quotedTable);
+    }
+
+    /** The name for a statement, with its database once that is known. */
+    String name() {
+        return server.map(Server::database)
+                        .map(database -> quoted(database) + ".")
+                        .orElse("")
+                + quoted(table.name());
+    }
+
+    /**
+     * Returns the statements for the table.
+     *
+     * @throws LockBackendException if the table is missing or cannot keep locks safely
+     */
+    MySqlStatements statements(Connection connection, Deadline deadline) throws SQLException {
+        Optional<MySqlStatements> known = checked;
+        if (known.isPresent()) {
+            return known.get();
+        }
+        TableStructure structure = structure(connection, deadline);
+        if (!structure.exists()) {
+            throw errors.noTable(name());
+        }
+        structure.faults().ifPresent(faults -> {
+            throw errors.wrongTable(name(), faults);
+        });
+        MySqlStatements statements =
+                new MySqlStatements(name(), server(connection, deadline).writable());
+        checked = Optional.of(statements);
+        return statements;
+    }
+
+    /** Reads the rows of some locks, by name. */
+    Map<String, LockRow> rows(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
+        return timed.query(connection, statements(connection, deadline).rows(names), deadline, LockRow::read).stream()
+                .collect(Collectors.toMap(LockRow::name, row -> row));
+    }
+
+    /** Reads the row of a lock. Empty if the lock is free. */
+    Optional<LockRow> lease(Connection connection, LockName name, Deadline deadline) throws SQLException {
+        return Optional.ofNullable(
+                        rows(connection, List.of(name.value()), deadline).get(name.value()))
+                .filter(LockRow::isHeld);
+    }
+
+    /** Returns those names whose rows exist and are not locked by another transaction. */
+    Set<String> unlocked(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
+        BoundSql query = statements(connection, deadline).unlockedRows(names);
+        return Set.copyOf(timed.query(connection, query, deadline, row -> LockRow.text(row, 1)));
+    }
+
+    void forgetCheck() {
+        checked = Optional.empty();
+    }
+
+    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. Returns whether it sent one. */
+    boolean create(Connection connection, Deadline deadline) throws SQLException {
+        if (structure(connection, deadline).exists()) {
+            return false;
+        }
+        MySqlSession.execute(connection, creation(name()));
+        return true;
+    }
+
+    private TableStructure structure(Connection connection, Deadline deadline) throws SQLException {
+        BoundSql query = TableStructure.query(server(connection, deadline).database(), table.name());
+        return new TableStructure(timed.query(connection, query, deadline, TableStructure::part));
+    }
+
+    private Server server(Connection connection, Deadline deadline) throws SQLException {
+        return server.isPresent() ? server.get() : keepFirst(readServer(connection, deadline));
+    }
+
+    private synchronized Server keepFirst(Server read) {
+        if (server.isEmpty()) {
+            server = Optional.of(read);
+            if (read.flushSetting() != 1) {
+                SafeLog.log(
+                        Level.WARNING,
+                        errors.general().server()
+                                + " may lose locks in a crash; set innodb_flush_log_at_trx_commit = 1");
+            }
+        }
+        return server.orElseThrow();
+    }
+
+    /** Prefers the database of the URL to the current one, because the application may have left a session in another. */
+    private Server readServer(Connection connection, Deadline deadline) throws SQLException {
+        Optional<String> named = table.otherSchema().isPresent()
+                ? table.otherSchema()
+                : Optional.ofNullable(connection.getMetaData().getURL())
+                        .map(DATABASE_OF_URL::matcher)
+                        .filter(Matcher::matches)
+                        .map(url -> URLDecoder.decode(url.group(1).replace("+", "%2B"), UTF_8));
+        return timed.query(connection, SETTINGS, deadline, row -> {
+                    Optional<String> current = Optional.ofNullable(row.getString(1));
+                    // a replica would run a statement that is logged as text with its own read_only, and fail
+                    String writable = row.getBoolean(2) ? "TRUE" : MySqlStatements.WRITABLE;
+                    return new Server(named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3));
+                })
+                .get(0);
+    }
+
+    private static String quoted(String identifier) {
+        return '`' + identifier.replace("`", "``") + '`';
+    }
+}

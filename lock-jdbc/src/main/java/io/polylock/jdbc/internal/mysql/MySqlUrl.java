@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.util.DriverDataSource;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.DriverUrl;
+import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.table.DatabaseUrl;
+import io.polylock.jdbc.internal.table.JdbcUrl;
+import io.polylock.spi.BackendUrl;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import javax.sql.DataSource;
+
+/**
+ * The settings in a {@code jdbc:mysql:} or {@code jdbc:mariadb:} URL. The URL selects the driver, and each driver works with both servers.
+ * The driver gets its options as properties, so that a message that quotes its URL contains no password. Immutable.
+ */
+public final class MySqlUrl implements DatabaseUrl {
+
+    /** The name in messages for a server that may be either. */
+    public static final String PRODUCTS = "MySQL or MariaDB";
+
+    /** Only {@code sequential} keeps all connections on one of several hosts. */
+    public static final UrlSyntax SYNTAX = new UrlSyntax(
+            List.of("mysql", "mariadb", "mariadb:sequential"),
+            option -> option.matches("(?i)user|.*password[1-3]?"),
+            deadline -> timeouts(Math.max(1_000, deadline.remainingMillis())));
+
+    private static final int CONNECT_MILLIS = 2_000;
+
+    private final JdbcUrl url;
+    private final DriverUrl driverUrl;
+    private final MySqlDriver driver;
+
+    /**
+     * Parses a URL.
+     *
+     * @throws IllegalArgumentException if it is invalid, or if its driver is missing; the message says why and contains no password
+     */
+    public MySqlUrl(BackendUrl parsed) {
+        this.url = new JdbcUrl(parsed, SYNTAX, Set.of(JdbcUrl.POLL_INTERVAL));
+        this.driverUrl = url.driverUrl();
+        if (!driverUrl.place().matches("//[^/;=&()]+/[^;=&]*")) {
+            throw SYNTAX.invalid();
+        }
+        if (driverUrl.place().endsWith("/")
+                && url.settings().table().otherSchema().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a jdbc:" + driverUrl.subprotocol() + " URL must name a database, as in //host:3306/shop");
+        }
+        this.driver = driverUrl.subprotocol().equals("mysql") ? MySqlDriver.CONNECTOR_J : MySqlDriver.MARIADB;
+        driver.requirePresent();
+    }
+
+    @Override
+    public JdbcUrl common() {
+        return url;
+    }
+
+    @Override
+    public String server() {
+        return PRODUCTS + " at " + driverUrl.place().substring("//".length());
+    }
+
+    @Override
+    public ConnectionSource openPool() {
+        // the default of both servers, and the only level that works with every format of the binary log
+        HikariConfig pool = url.pool("TRANSACTION_REPEATABLE_READ");
+        // makes HikariCP set its network timeouts on the calling thread; otherwise they could replace that of a request
+        // later
+        pool.setJdbcUrl("jdbc:mysql:");
+        return ConnectionSource.openPool(pool, connections(), MySqlSession::setUp);
+    }
+
+    private DataSource connections() {
+        Properties properties = new Properties();
+        // a host that is off must leave a part of the 2 s of a request to the next one
+        properties.putAll(timeouts(driverUrl.place().contains(",") ? CONNECT_MILLIS / 2 : CONNECT_MILLIS));
+        properties.putAll(driver.defaults());
+        url.options().forEach((option, value) -> {
+            if (JdbcUrl.isForDriver(option)) {
+                properties.put(option, value);
+            }
+        });
+        driverUrl.user().ifPresent(user -> properties.put("user", user));
+        driverUrl.password().ifPresent(password -> properties.put("password", password));
+        return new DriverDataSource(
+                "jdbc:" + driverUrl.subprotocol() + ":" + driverUrl.place(),
+                driver.className(),
+                properties,
+                null,
+                null);
+    }
+
+    /** The second one limits the login. Each request replaces it by its own time limit. */
+    private static Map<String, String> timeouts(int millis) {
+        return Map.of("connectTimeout", Integer.toString(millis), "socketTimeout", Integer.toString(millis));
+    }
+}

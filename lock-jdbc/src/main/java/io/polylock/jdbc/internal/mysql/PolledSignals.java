@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.internal.support.SignalSubscriptions.Subscriber;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockName;
+import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Release signals by one poll for all watched locks, because the server cannot notify. Thread-safe.
+ *
+ * <ol>
+ *   <li>The poll signals a lock whose lease has ended or changed, unless this client has acquired it.
+ *   <li>A waiting client then asks for the lock. If it is held, that request sets {@code has_waiters} in its row.
+ *   <li>A client that releases a lock without this mark wakes its own calls at once. With the mark it lets them wait until each other
+ *       client has polled, so that the clients take turns.
+ * </ol>
+ */
+final class PolledSignals implements ReleaseSignals, AutoCloseable {
+
+    private static final Duration POLL_TIME_LIMIT = Duration.ofSeconds(2);
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(200);
+    private static final int NAMES_IN_A_STATEMENT = 500;
+
+    private final MySqlTable table;
+    private final OperationExecutor executor;
+    private final Duration interval;
+    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final Map<String, LeaseState> seen = new ConcurrentHashMap<>();
+    private final Map<String, Deadline> leftToOthers = new ConcurrentHashMap<>();
+    private final ScheduledThreadPoolExecutor poller =
+            new ScheduledThreadPoolExecutor(1, task -> DaemonThreads.create("polylock-jdbc-poll", task));
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private volatile boolean lastPollFailed;
+
+    /** The last lease of a lock. The token is 0 if the lock has no row. */
+    private record LeaseState(long token, boolean isHeld) {
+
+        static LeaseState of(Map<String, LockRow> rows, String name) {
+            LockRow row = rows.get(name);
+            return row == null ? new LeaseState(0, false) : new LeaseState(row.token(), row.isHeld());
+        }
+    }
+
+    PolledSignals(MySqlTable table, OperationExecutor executor, Duration interval) {
+        this.table = table;
+        this.executor = executor;
+        this.interval = interval;
+        poller.setKeepAliveTime(1, TimeUnit.SECONDS);
+        poller.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public Subscription watch(LockName lock, SignalListener listener, Duration answerWithin) {
+        Objects.requireNonNull(listener, "listener");
+        String name = lock.value();
+        LeaseState state = LeaseState.of(read(List.of(name), answerWithin), name);
+        Subscriber subscriber = subscriptions.add(name, listener);
+        seen.put(name, state);
+        if (!state.isHeld()) {
+            signalInBackground(name);
+        }
+        schedule(interval);
+        return () -> subscriptions.remove(subscriber);
+    }
+
+    Interest interestIn(LockName lock) {
+        return subscriptions.mark(lock.value()).isPresent() ? Interest.WAITS : Interest.NONE;
+    }
+
+    /** Records a grant to this client, which needs no signal. */
+    void answered(LockName lock, Acquisition answer) {
+        if (answer instanceof Acquisition.Granted granted) {
+            seen.replace(lock.value(), new LeaseState(granted.fencingToken().orElseThrow(), true));
+        }
+    }
+
+    /** To be called after this client has released a lock. */
+    void released(LockName lock, Interest ofOthers) {
+        if (interestIn(lock) == Interest.NONE) {
+            return;
+        }
+        if (ofOthers == Interest.WAITS) {
+            leftToOthers.put(lock.value(), Deadline.in(interval.plus(interval.dividedBy(2))));
+        } else {
+            signalInBackground(lock.value());
+        }
+    }
+
+    @Override
+    public void close() {
+        poller.shutdownNow();
+    }
+
+    private void signalInBackground(String name) {
+        executor.runInBackground(() -> subscriptions.released(name));
+    }
+
+    private void schedule(Duration delay) {
+        if (isScheduled.compareAndSet(false, true)) {
+            try {
+                var unused = poller.schedule(this::pollAndSchedule, delay.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+                isScheduled.set(false); // the manager also polls, at long intervals
+            }
+        }
+    }
+
+    private void pollAndSchedule() {
+        try {
+            List<String> names = List.copyOf(subscriptions.locks());
+            seen.keySet().removeIf(name -> subscriptions.mark(name).isEmpty());
+            leftToOthers.values().removeIf(Deadline::hasPassed);
+            for (int from = 0; from < names.size(); from += NAMES_IN_A_STATEMENT) {
+                poll(names.subList(from, Math.min(names.size(), from + NAMES_IN_A_STATEMENT)));
+            }
+            if (lastPollFailed) {
+                subscriptions.gap(name -> true);
+            }
+            lastPollFailed = false;
+        } catch (RuntimeException e) {
+            pollFailed(e);
+        } finally {
+            isScheduled.set(false);
+            if (!subscriptions.locks().isEmpty() || !seen.isEmpty()) {
+                schedule(lastPollFailed ? interval.plus(PAUSE_AFTER_FAILURE) : interval);
+            }
+        }
+    }
+
+    private void poll(List<String> names) {
+        Map<String, LeaseState> before = new HashMap<>();
+        names.forEach(name -> before.put(name, seen.computeIfAbsent(name, unknown -> new LeaseState(0, true))));
+        Map<String, LockRow> rows = read(names, POLL_TIME_LIMIT);
+        before.forEach((name, old) -> {
+            LeaseState state = LeaseState.of(rows, name);
+            boolean isLeftToOthers = state.token() == old.token() && leftToOthers.containsKey(name);
+            // a grant to this client during the poll is newer than its result
+            if (!state.equals(old) && !isLeftToOthers && seen.replace(name, old, state)) {
+                subscriptions.released(name);
+            }
+        });
+    }
+
+    /** Wakes the waiting calls after a refusal, because their next request is refused too. */
+    private void pollFailed(RuntimeException failure) {
+        SafeLog.log(Level.DEBUG, "a poll for released locks failed", failure);
+        if (!lastPollFailed && failure instanceof LockBackendException e && e.outcome() == Outcome.REFUSED) {
+            subscriptions.gap(name -> true);
+        }
+        lastPollFailed = true;
+    }
+
+    private Map<String, LockRow> read(List<String> names, Duration timeLimit) {
+        return executor.runSubscription(
+                Deadline.in(timeLimit), (connection, deadline) -> table.rows(connection, names, deadline));
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.connection.Cancellation;
+import io.polylock.jdbc.internal.connection.ConnectionErrors;
+import io.polylock.jdbc.internal.connection.Watchdog;
+import io.polylock.jdbc.internal.table.RowMapper;
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Runs statements so that they end on the server before their client gives up. A statement that waits for a row does not notice a closed
+ * connection, and would be applied later. Thread-safe.
+ *
+ * <ol>
+ *   <li>MariaDB ends the statement itself, by a limit in a comment that MySQL ignores.
+ *   <li>MySQL has no such limit for writes. So the driver cancels a statement that has used three quarters of its time. The connection
+ *       is then closed, because the cancel request could otherwise end its next statement.
+ * </ol>
+ */
+final class TimedStatements {
+
+    /** The limit is rounded down to this many bits, so that a driver that prepares statements on the server sees few texts. */
+    private static final int LIMIT_BITS = 3;
+
+    private final ConnectionErrors errors;
+    private final Watchdog watchdog = new Watchdog();
+
+    /**
+     * The reply to a write.
+     *
+     * @param count of found rows, or of changed rows if the driver has {@code useAffectedRows}
+     * @param key the last argument of {@code LAST_INSERT_ID}, or 0
+     */
+    record Reply(int count, long key) {}
+
+    private interface Execution<T> {
+        T run(PreparedStatement statement) throws SQLException;
+    }
+
+    TimedStatements(ConnectionErrors errors) {
+        this.errors = errors;
+    }
+
+    Reply update(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
+        return update(connection, sql, deadline, deadline);
+    }
+
+    /** Ends a wait on the server at an earlier time than the wait for the reply. */
+    Reply update(Connection connection, BoundSql sql, Deadline onServer, Deadline deadline) throws SQLException {
+        return run(connection, sql, onServer, deadline, statement -> {
+            int count = statement.executeUpdate();
+            try (ResultSet keys = statement.getGeneratedKeys()) {
+                return new Reply(count, keys.next() ? keys.getLong(1) : 0);
+            }
+        });
+    }
+
+    <T> List<T> query(Connection connection, BoundSql sql, Deadline deadline, RowMapper<T> mapper) throws SQLException {
+        return run(connection, sql, deadline, deadline, statement -> mapper.readAll(statement.executeQuery()));
+    }
+
+    private <T> T run(Connection connection, BoundSql sql, Deadline onServer, Deadline deadline, Execution<T> execution)
+            throws SQLException {
+        if (deadline.hasPassed()) {
+            throw errors.deadlinePassed();
+        }
+        BorrowedConnection.limitWait(connection, deadline);
+        try (PreparedStatement statement =
+                connection.prepareStatement(limitOfMariaDb(onServer) + sql.text(), Statement.RETURN_GENERATED_KEYS)) {
+            int index = 0;
+            for (Object value : sql.values()) {
+                statement.setObject(++index, value);
+            }
+            Deadline cancel = Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3));
+            Watchdog.Watch watch = watchdog.start(cancel, () -> Cancellation.start(statement::cancel));
+            try {
+                return execution.run(statement);
+            } finally {
+                if (!watch.end()) {
+                    BorrowedConnection.abort(connection);
+                }
+            }
+        }
+    }
+
+    /** Ends a statement after 56 to 70 % of its time, before it would be cancelled. Safe updates would refuse a batch renewal. */
+    private static String limitOfMariaDb(Deadline deadline) {
+        long millis = Math.max(1, deadline.remainingMillis() * 7L / 10);
+        long step = Math.max(1, Long.highestOneBit(millis) >> (LIMIT_BITS - 1));
+        return "/*M! SET STATEMENT sql_safe_updates = 0, max_statement_time = "
+                + BigDecimal.valueOf(millis / step * step, 3) + " FOR */ ";
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** A step of the cleanup, in one statement. Immutable. */
+final class IdleRowDeletion implements IdleRowCleanup.Step {
+
+    private static final int BATCH = 1_000;
+
+    private final NamedStatement deleteIdle;
+
+    IdleRowDeletion(LockSql sql) {
+        this.deleteIdle = NamedStatement.of(sql.deleteIdle());
+    }
+
+    @Override
+    public IdleRowCleanup.Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
+            throws SQLException {
+        Map<String, Object> parameters = Map.of(
+                "after",
+                after,
+                "limit",
+                BATCH,
+                "retention",
+                TimeUnit.MICROSECONDS.convert(unusedFor),
+                "lockTimeout",
+                LockSql.lockTimeout(deadline));
+        return deleteIdle
+                .execute(connection, parameters, IdleRowDeletion::batch)
+                .orElseThrow();
+    }
+
+    private static IdleRowCleanup.Batch batch(ResultSet row) throws SQLException {
+        return new IdleRowCleanup.Batch(
+                row.getInt("read") == BATCH ? Optional.of(row.getString("last")) : Optional.empty(),
+                row.getInt("deleted"));
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.Renewals;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.statement.Query;
+
+/**
+ * Renews several leases in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
+ * why leases were not renewed. Thread-safe.
+ */
+final class JdbcBatchRenewal implements BatchRenewal {
+
+    /** How long one locked row may delay the other renewals. Longer than an operation on a lock keeps its row locked. */
+    private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
+
+    private final LockSql sql;
+    private final OperationExecutor executor;
+    private final ServerCapabilities capabilities;
+    private final PostgresErrors errors;
+
+    JdbcBatchRenewal(LockSql sql, OperationExecutor executor, ServerCapabilities capabilities, PostgresErrors errors) {
+        this.sql = sql;
+        this.executor = executor;
+        this.capabilities = capabilities;
+        this.errors = errors;
+    }
+
+    @Override
+    public List<RenewResult> renewAll(List<LockRequest> requests) {
+        Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
+        Set<String> renewed;
+        try {
+            renewed = renew(requests, deadline);
+        } catch (LockBackendException e) {
+            return Renewals.allFailed(requests, e);
+        }
+        List<LockRequest> others = requests.stream()
+                .filter(request -> !renewed.contains(key(request)))
+                .toList();
+        // only a part of the time, because the validity of the renewed leases may end while they wait for their results
+        Iterator<RenewResult> reasons =
+                findReasons(others, deadline.share(2, Duration.ZERO)).iterator();
+        List<RenewResult> results = new ArrayList<>(requests.size());
+        for (LockRequest request : requests) {
+            boolean isRenewed = renewed.contains(key(request));
+            results.add(isRenewed ? new RenewResult.Answered(Ownership.HELD) : reasons.next());
+        }
+        return results;
+    }
+
+    /** Returns the keys of the renewed leases. */
+    private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
+        long quarter = deadline.remainingNanos() / 4;
+        try {
+            return renew(sql.renewAll(), requests, deadline);
+        } catch (LockBackendException e) {
+            // a statement that took most of the time has waited for the whole table, and would do so again
+            if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
+                return renew(sql.renewUnlocked(), requests, deadline);
+            }
+            throw e;
+        }
+    }
+
+    private Set<String> renew(String statement, List<LockRequest> requests, Deadline deadline) {
+        return executor.run(deadline, (connection, untilDeadline) -> {
+            capabilities.check(connection);
+            return renew(connection, statement, requests, rowWaitEnd(untilDeadline));
+        });
+    }
+
+    /** The end of the wait for one locked row, in a statement for several locks. */
+    static Deadline rowWaitEnd(Deadline deadline) {
+        return deadline.share(4, Duration.ZERO).within(LONGEST_WAIT);
+    }
+
+    static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
+            throws SQLException {
+        Map<String, Long> ttls =
+                requests.stream().collect(Collectors.toMap(JdbcBatchRenewal::key, LockRequest::ttlMicros, Math::max));
+        try (Handle handle = JdbiHandles.open(connection)) {
+            return query(handle, statement, requests)
+                    .bind("keys", ttls.keySet().toArray(String[]::new))
+                    .bind("ttls", ttls.values().stream().map(String::valueOf).toArray(String[]::new))
+                    .bind("lockTimeout", LockSql.lockTimeout(waitEnd))
+                    .mapTo(String.class)
+                    .set();
+        }
+    }
+
+    /** Finds out why leases were not renewed. */
+    private List<RenewResult> findReasons(List<LockRequest> requests, Deadline deadline) {
+        if (requests.isEmpty()) {
+            return List.of();
+        }
+        try {
+            return executor.run(deadline, (connection, untilDeadline) -> {
+                try (Handle handle = JdbiHandles.open(connection)) {
+                    return query(handle, sql.findOwners(), requests)
+                            .bind("owners", texts(requests, request -> request.owner()
+                                    .value()))
+                            .map((row, context) -> reason(row))
+                            .list();
+                }
+            });
+        } catch (LockBackendException e) {
+            return Renewals.allFailed(requests, e);
+        }
+    }
+
+    private RenewResult reason(ResultSet row) throws SQLException {
+        if (row.getBoolean("same_owner")) {
+            return new RenewResult.Failed(errors.general().rowLocked());
+        }
+        return new RenewResult.Answered(row.wasNull() ? Ownership.ABSENT : Ownership.OTHER_OWNER);
+    }
+
+    /** The value of {@link SqlFragments#LEASE_KEY} for the lease of a request. */
+    static String key(LockRequest request) {
+        return request.owner().value() + " " + request.name().value();
+    }
+
+    private static Query query(Handle handle, String statement, List<LockRequest> requests) throws SQLException {
+        return JdbiHandles.query(handle, statement)
+                .bind("names", texts(requests, request -> request.name().value()));
+    }
+
+    static String[] texts(Collection<LockRequest> requests, Function<LockRequest, String> text) {
+        return requests.stream().map(text).toArray(String[]::new);
+    }
+}

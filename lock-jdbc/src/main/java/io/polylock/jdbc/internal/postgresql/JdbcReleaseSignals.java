@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.internal.support.SignalSubscriptions.Remaining;
+import io.polylock.internal.support.SignalSubscriptions.SignalMark;
+import io.polylock.internal.support.SignalSubscriptions.Subscriber;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.spi.LockName;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Release signals through the column {@code waiters} and NOTIFY. A waiting client is registered in the row of the lock. After a release
+ * the first connected client is notified on its own channel and moved to the end, so that one client is woken per release, and the
+ * clients take turns. Thread-safe.
+ */
+final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
+
+    private static final Duration BACKGROUND_TIME_LIMIT = Duration.ofSeconds(2);
+    private static final int CLIENT_ID_LENGTH = 16;
+
+    /** How long a change of the waiting clients may occupy a connection while the row is locked. */
+    private static final Duration ROW_WAIT = Duration.ofMillis(400);
+
+    private final NamedStatement register;
+    private final NamedStatement unregister;
+    private final NamedStatement notifyNext;
+    private final ServerCapabilities capabilities;
+    private final PostgresErrors errors;
+    private final OperationExecutor executor;
+    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final Set<LockName> queuedNotifications = ConcurrentHashMap.newKeySet();
+
+    /** The locks whose rows lack the current id of this client. */
+    private final Set<LockName> unregistered = ConcurrentHashMap.newKeySet();
+
+    private final NotificationListener listener;
+    private final AtomicBoolean pollingLogged = new AtomicBoolean();
+
+    /** The result of {@link LockSql#register}. */
+    private record Registration(boolean held, boolean listening) {}
+
+    JdbcReleaseSignals(
+            ConnectionSource connectionSource,
+            LockSql sql,
+            ServerCapabilities capabilities,
+            OperationExecutor executor,
+            PostgresErrors errors) {
+        this.register = NamedStatement.of(sql.register());
+        this.unregister = NamedStatement.of(sql.unregister());
+        this.notifyNext = NamedStatement.of(sql.notifyNext());
+        this.capabilities = capabilities;
+        this.errors = errors;
+        this.executor = executor;
+        String clientId = OwnerToken.random().value().substring(0, CLIENT_ID_LENGTH);
+        this.listener = new NotificationListener(
+                connectionSource.forListening(), connectionSource.pool(), clientId, errors, new NotificationHandler());
+    }
+
+    @Override
+    public Subscription watch(LockName lock, SignalListener signalListener, Duration answerWithin) {
+        Objects.requireNonNull(signalListener, "listener");
+        Deadline deadline = Deadline.in(answerWithin);
+        Subscriber subscriber = subscriptions.add(lock.value(), signalListener);
+        try {
+            if (!capabilities.mayNotify()) {
+                throw errors.mayNotNotify();
+            }
+            if (!register(lock, listener.awaitWaiterId(deadline), deadline)) {
+                executor.runInBackground(() -> subscriber.deliver(SignalListener::released));
+            }
+            return () -> unsubscribe(subscriber);
+        } catch (RuntimeException | Error e) {
+            unsubscribe(subscriber);
+            if (e instanceof LockBackendException failure
+                    && failure.outcome() == Outcome.REFUSED
+                    && pollingLogged.compareAndSet(false, true)) {
+                SafeLog.log(Level.INFO, "waiting calls poll for their locks: " + e.getMessage());
+            }
+            throw e;
+        }
+    }
+
+    /** The id of this client in the column {@code waiters}. Empty while it receives no notifications. */
+    String ownWaiterId() {
+        return listener.waiterId().orElse("");
+    }
+
+    /** To be read before a request for a lock is sent. Empty if this client does not wait for the lock. */
+    Optional<SignalMark> position(LockName lock) {
+        return subscriptions.mark(lock.value());
+    }
+
+    /** Marks the signals up to a position as followed by a request, and repeats a failed registration, because the server answers. */
+    void answered(LockName lock, SignalMark before) {
+        subscriptions.answered(lock.value(), before);
+        if (unregistered.remove(lock)) {
+            executor.runInBackground(() -> listener.waiterId().ifPresent(id -> registerAgain(lock, id)));
+        }
+    }
+
+    /** Wakes the next waiter. To be called after the commit of the release, because until then others see the lock as held. */
+    void released(LockName lock, ReleaseResult result) {
+        switch (result) {
+            case ONLY_RELEASER_WAITS -> executor.runInBackground(() -> subscriptions.released(lock.value()));
+            // an earlier release whose answer was lost may have freed the lock
+            case OTHERS_WAIT, ABSENT -> startNotification(lock);
+            case NOBODY_WAITS, OTHER_OWNER -> {}
+        }
+    }
+
+    /**
+     * Notifies the next waiting client in the background. A notification that has not begun yet serves for several releases of the lock,
+     * so that they do not pile up when releases are faster than notifications.
+     */
+    private void startNotification(LockName lock) {
+        if (queuedNotifications.add(lock)) {
+            boolean queued = executor.runInBackground(() -> {
+                queuedNotifications.remove(lock);
+                notifyNext(lock);
+            });
+            if (!queued) {
+                queuedNotifications.remove(lock);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        listener.close();
+    }
+
+    /** Notifies the next waiting client, unless the lock was acquired meanwhile. */
+    private void notifyNext(LockName lock) {
+        executor.run(Deadline.in(BACKGROUND_TIME_LIMIT), (connection, deadline) -> {
+            if (!capabilities.canNotify()) {
+                return false;
+            }
+            Map<String, Object> parameters = Map.of(
+                    "name", lock.value(), "releaser", ownWaiterId(), "lockTimeout", LockSql.lockTimeout(deadline));
+            return notifyNext.execute(connection, parameters, row -> true).isPresent();
+        });
+    }
+
+    /** Registers this client in the row of a lock, again if its id has changed meanwhile. Returns whether the lock is held. */
+    private boolean register(LockName lock, String waiterId, Deadline deadline) {
+        Registration registration = executor.runSubscription(deadline, (connection, untilDeadline) -> register.execute(
+                        connection,
+                        parameters(lock, waiterId, untilDeadline),
+                        row -> new Registration(row.getBoolean("held"), row.getBoolean("listening")))
+                .orElseThrow());
+        if (!registration.listening()) {
+            listener.reconnect(waiterId);
+        }
+        Optional<String> current = listener.waiterId();
+        boolean changed = current.isPresent() && !current.get().equals(waiterId);
+        return changed ? register(lock, current.get(), deadline) : registration.held();
+    }
+
+    private void registerAgain(LockName lock, String waiterId) {
+        try {
+            if (!register(lock, waiterId, Deadline.in(BACKGROUND_TIME_LIMIT))) {
+                subscriptions.released(lock.value());
+            }
+        } catch (LockBackendException e) {
+            unregistered.add(lock);
+            SafeLog.log(Level.DEBUG, "this client is not registered as waiting for a lock", e);
+        }
+    }
+
+    private void unsubscribe(Subscriber subscriber) {
+        Remaining remaining = subscriptions.remove(subscriber);
+        unregistered.removeIf(lock -> position(lock).isEmpty());
+        Optional<String> waiterId = listener.waiterId();
+        if (remaining == Remaining.OTHERS || waiterId.isEmpty()) {
+            return;
+        }
+        LockName lock = new LockName(subscriber.lock());
+        executor.runInBackground(() -> {
+            unregister(lock, waiterId.get());
+            if (remaining == Remaining.PENDING_SIGNAL) {
+                notifyNext(lock);
+            }
+        });
+    }
+
+    /** Removes this client from the row of a lock, and registers it again if a subscription has begun meanwhile. */
+    private void unregister(LockName lock, String waiterId) {
+        Deadline deadline = Deadline.in(BACKGROUND_TIME_LIMIT);
+        try {
+            executor.runSubscription(
+                    deadline,
+                    (connection, untilDeadline) ->
+                            unregister.execute(connection, parameters(lock, waiterId, untilDeadline), row -> true));
+        } catch (LockBackendException e) {
+            SafeLog.log(Level.DEBUG, "this client is still registered as waiting for a lock", e);
+        }
+        if (position(lock).isPresent()) {
+            registerAgain(lock, waiterId);
+        }
+    }
+
+    private static Map<String, Object> parameters(LockName lock, String waiterId, Deadline deadline) {
+        return Map.of(
+                "name",
+                lock.value(),
+                "waiter",
+                waiterId,
+                "lockTimeout",
+                LockSql.lockTimeout(deadline.within(ROW_WAIT)));
+    }
+
+    private final class NotificationHandler implements NotificationListener.Handler {
+
+        @Override
+        public void notified(String lock) {
+            if (!subscriptions.released(lock)) {
+                executor.runInBackground(() -> {
+                    LockName name = new LockName(lock);
+                    listener.waiterId().ifPresent(waiterId -> unregister(name, waiterId));
+                    notifyNext(name);
+                });
+            }
+        }
+
+        /** Registers this client again, because the rows contain its old id. */
+        @Override
+        public void reconnected(String waiterId) {
+            executor.validateConnections();
+            executor.runInBackground(() -> {
+                subscriptions.locks().forEach(lock -> registerAgain(new LockName(lock), waiterId));
+                subscriptions.gap(lock -> true);
+            });
+        }
+
+        /** Wakes the waiting calls, because their next request is refused. */
+        @Override
+        public void dataSourceClosed() {
+            subscriptions.gap(lock -> true);
+        }
+
+        @Override
+        public boolean isNeeded() {
+            return !subscriptions.locks().isEmpty();
+        }
+    }
+}

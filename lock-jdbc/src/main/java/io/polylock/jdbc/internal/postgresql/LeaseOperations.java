@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import static io.polylock.jdbc.internal.postgresql.JdbcBatchRenewal.texts;
+
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.connection.StatementQueue;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Acquires, renews, hands over and releases leases, each in one statement. Thread-safe. */
+final class LeaseOperations {
+
+    /** The part of the TTL by which a wait for the row may shorten a new lease. */
+    private static final int TTL_PARTS = 10;
+
+    private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
+    private final ServerCapabilities capabilities;
+    private final PostgresErrors errors;
+    private final NamedStatement acquire;
+    private final NamedStatement reacquire;
+    private final NamedStatement handOver;
+    private final NamedStatement renew;
+    private final NamedStatement release;
+    private final NamedStatement acquireAll;
+    private final NamedStatement releaseAll;
+
+    LeaseOperations(LockSql sql, ServerCapabilities capabilities, PostgresErrors errors) {
+        this.capabilities = capabilities;
+        this.errors = errors;
+        this.acquire = NamedStatement.of(sql.acquire());
+        this.reacquire = NamedStatement.of(sql.reacquire());
+        this.handOver = NamedStatement.of(sql.handOver());
+        this.renew = NamedStatement.of(sql.renew());
+        this.release = NamedStatement.of(sql.release());
+        this.acquireAll = NamedStatement.of(sql.acquireAll());
+        this.releaseAll = NamedStatement.of(sql.releaseAll());
+    }
+
+    Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        capabilities.check(connection);
+        if (recentlyReleased.remove(request.name())) {
+            Optional<Acquisition> result = reacquire(connection, request, deadline);
+            if (result.isPresent()) {
+                return result.get();
+            }
+            if (deadline.hasPassed()) {
+                throw errors.general().deadlinePassed();
+            }
+            BorrowedConnection.limitWait(connection, deadline);
+        }
+        return grant(acquire, connection, request, parameters(request, LockSql.lockTimeout(deadline)));
+    }
+
+    /** Replaces the owner {@code giver} by the owner of the request. */
+    Acquisition handOver(Connection connection, OwnerToken giver, LockRequest request, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
+        parameters.put("giver", giver.value());
+        return grant(handOver, connection, request, parameters);
+    }
+
+    Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        capabilities.check(connection);
+        return renew.execute(connection, parameters(request, LockSql.lockTimeout(deadline)), RowReader::ownership)
+                .orElse(Ownership.ABSENT);
+    }
+
+    /**
+     * Releases a lease without a notification.
+     *
+     * @param releaser the id of this client in the column {@code waiters}
+     */
+    ReleaseResult release(Connection connection, LockRequest request, String releaser, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
+        parameters.put("releaser", releaser);
+        ReleaseResult result = release.execute(connection, parameters, RowReader::releaseResult)
+                .orElse(ReleaseResult.ABSENT);
+        if (result == ReleaseResult.NOBODY_WAITS || result == ReleaseResult.ONLY_RELEASER_WAITS) {
+            recentlyReleased.add(request.name());
+        }
+        return result;
+    }
+
+    /** A {@link StatementQueue.SharedStatement}. */
+    Map<String, Acquisition> acquireAll(Connection connection, Collection<LockRequest> requests, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = Map.of(
+                "names", texts(requests, request -> request.name().value()),
+                "owners", texts(requests, request -> request.owner().value()),
+                "labels", texts(requests, LockRequest::label),
+                "ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
+                "lockTimeout", LockSql.lockTimeout(JdbcBatchRenewal.rowWaitEnd(deadline)));
+        return acquireAll.executeByName(
+                connection, parameters, row -> RowReader.acquisition(row).orElseThrow());
+    }
+
+    /** A {@link StatementQueue.SharedStatement}. */
+    Map<String, ReleaseResult> releaseAll(
+            Connection connection, Collection<LockRequest> requests, String releaser, Deadline deadline)
+            throws SQLException {
+        capabilities.check(connection);
+        Map<String, Object> parameters = Map.of(
+                "names", texts(requests, request -> request.name().value()),
+                "keys", texts(requests, JdbcBatchRenewal::key),
+                "releaser", releaser,
+                "lockTimeout", LockSql.lockTimeout(deadline));
+        return releaseAll.executeByName(connection, parameters, RowReader::releaseResult);
+    }
+
+    /**
+     * Acquires a lock that this client released last, by a shorter statement. Returns empty, and has changed nothing, if the other
+     * statement must decide.
+     */
+    private Optional<Acquisition> reacquire(Connection connection, LockRequest request, Deadline deadline)
+            throws SQLException {
+        Duration longestWait = request.ttl().dividedBy(TTL_PARTS);
+        String lockTimeout = LockSql.lockTimeout(deadline.within(longestWait));
+        try {
+            return reacquire
+                    .execute(connection, parameters(request, lockTimeout), RowReader::conclusiveAcquisition)
+                    .flatMap(Function.identity());
+        } catch (SQLException e) {
+            // the other statement may wait for the row longer, because that does not shorten its lease
+            if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > longestWait.toNanos()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
+    }
+
+    private Acquisition grant(
+            NamedStatement statement, Connection connection, LockRequest request, Map<String, Object> parameters)
+            throws SQLException {
+        return statement
+                .execute(connection, parameters, RowReader::acquisition)
+                // a concurrent request acquired the lock during this statement, so the engine asks again at once
+                .orElse(Optional.of(new Acquisition.Contended(Optional.of(Duration.ZERO))))
+                .orElseThrow(
+                        () -> errors.general().tokensExhausted(request.name().value()));
+    }
+
+    private static Map<String, Object> parameters(LockRequest request, String lockTimeout) {
+        return Map.of(
+                "name", request.name().value(),
+                "owner", request.owner().value(),
+                "label", request.label(),
+                "ttl", request.ttlMicros(),
+                "lockTimeout", lockTimeout);
+    }
+}

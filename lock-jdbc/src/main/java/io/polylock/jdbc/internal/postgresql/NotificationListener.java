@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.connection.DirectConnection;
+import io.polylock.jdbc.internal.connection.ExpiringFlag;
+import io.polylock.jdbc.internal.connection.PoolState;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.sql.DataSource;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+
+/**
+ * The connection on which a backend receives notifications, and its thread. It is opened for the first subscription, reopened after it
+ * broke, and closed some seconds after the last subscription has ended. It is never in a transaction. It holds an advisory lock, so that
+ * other sessions can detect that this client is gone. Thread-safe.
+ */
+final class NotificationListener implements AutoCloseable {
+
+    /** After this time without a notification the connection is tested. */
+    private static final int IDLE_MILLIS = 15_000;
+
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+    private static final Duration CONNECT_WITHIN = Duration.ofSeconds(30);
+    private static final long FIRST_PAUSE_MILLIS = 100;
+    private static final long LONGEST_PAUSE_MILLIS = 5_000;
+
+    /** Receives the events of the connection, on its thread. */
+    interface Handler {
+
+        void notified(String payload);
+
+        /** The connection was replaced. Notifications for the old waiter id are lost. */
+        void reconnected(String waiterId);
+
+        /** The application closed the data source, so there will be no connection any more. */
+        void dataSourceClosed();
+
+        /** Whether there are subscriptions. */
+        boolean isNeeded();
+    }
+
+    private final DataSource dataSource;
+    private final PoolState pool;
+    private final String clientId;
+    private final PostgresErrors errors;
+    private final Handler handler;
+
+    /** Set while a proxy is known to be between, so that a subscription does not wait for another attempt to connect. */
+    private final ExpiringFlag behindProxy = new ExpiringFlag(Duration.ofMinutes(1));
+
+    /** Whether a connection was lost since the thread started. Used by the thread only. */
+    private boolean reconnecting;
+
+    // guarded by this
+    private CompletableFuture<String> waiterId = new CompletableFuture<>();
+    private Optional<Thread> thread = Optional.empty();
+    private Optional<BorrowedConnection> connection = Optional.empty();
+    private boolean closed;
+
+    NotificationListener(
+            DataSource dataSource, PoolState pool, String clientId, PostgresErrors errors, Handler handler) {
+        this.dataSource = dataSource;
+        this.pool = pool;
+        this.clientId = clientId;
+        this.errors = errors;
+        this.handler = handler;
+    }
+
+    /**
+     * The channel of one client. Clients do not share a channel, because the driver returns no notification while more than one arrives
+     * in each millisecond, which the notifications for all clients together may do.
+     */
+    static String channel(String clientId) {
+        return "polylock_" + clientId;
+    }
+
+    /**
+     * Waits until the server sends notifications to this client.
+     *
+     * @return the id of this client in the column {@code waiters}
+     * @throws LockBackendException if there is no connection before the deadline, or the server refused it
+     */
+    String awaitWaiterId(Deadline deadline) {
+        if (behindProxy.isSet()) {
+            throw errors.proxyBetween();
+        }
+        try {
+            return start().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof LockBackendException failure) {
+                throw new LockBackendException(failure.outcome(), String.valueOf(failure.getMessage()), failure);
+            }
+            throw pool.noConnection(errors.general(), e.getCause() == null ? e : e.getCause());
+        } catch (TimeoutException e) {
+            throw errors.general().noConnectionInTime(" for release signals");
+        } catch (InterruptedException e) {
+            throw errors.general().interrupted(e);
+        }
+    }
+
+    /** The id of this client in the column {@code waiters}. Empty while the server sends it no notifications. */
+    synchronized Optional<String> waiterId() {
+        return waiterId.isCompletedExceptionally() ? Optional.empty() : Optional.ofNullable(waiterId.getNow(null));
+    }
+
+    /** Replaces the connection if it still has this id. */
+    void reconnect(String staleId) {
+        Optional<BorrowedConnection> stale;
+        synchronized (this) {
+            stale = waiterId().filter(staleId::equals).flatMap(id -> connection);
+        }
+        stale.ifPresent(BorrowedConnection::abort);
+    }
+
+    /** Ends the connection and its thread, without waiting for the server. */
+    @Override
+    public void close() {
+        Optional<BorrowedConnection> open;
+        synchronized (this) {
+            closed = true;
+            open = connection;
+            notifyAll();
+        }
+        open.ifPresent(BorrowedConnection::abort);
+    }
+
+    private synchronized CompletableFuture<String> start() {
+        if (closed) {
+            throw new IllegalStateException("the connection for release signals is closed");
+        }
+        if (thread.isEmpty()) {
+            Thread started = DaemonThreads.create("polylock-jdbc-signals", this::run);
+            started.start();
+            thread = Optional.of(started);
+        }
+        return waiterId;
+    }
+
+    private void run() {
+        reconnecting = false;
+        long pause = FIRST_PAUSE_MILLIS;
+        while (continues()) {
+            Deadline stable = Deadline.in(Duration.ofMillis(LONGEST_PAUSE_MILLIS));
+            try {
+                listen();
+                // a subscription that began meanwhile is registered under the id of the closed connection
+                reconnecting = disconnected(new SQLException("the connection for release signals was idle"));
+                pause = FIRST_PAUSE_MILLIS;
+            } catch (SQLException | RuntimeException e) {
+                reconnecting |= disconnected(e);
+                if (pool.isClosed()) {
+                    handler.dataSourceClosed();
+                }
+                pause = stable.hasPassed() ? FIRST_PAUSE_MILLIS : pause;
+                pause(pause);
+                pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+            }
+        }
+    }
+
+    /** Whether this thread continues. Synchronized with {@link #start}, so that a new subscription finds this thread or starts another. */
+    private synchronized boolean continues() {
+        if (!closed && handler.isNeeded()) {
+            return true;
+        }
+        thread = Optional.empty();
+        disconnected(new SQLException("the connection for release signals is closed"));
+        return false;
+    }
+
+    /** Listens until the connection breaks or there is no subscription. */
+    private void listen() throws SQLException {
+        BorrowedConnection borrowed = new BorrowedConnection(DirectConnection.openOrBorrow(
+                dataSource, PostgresUrl.SYNTAX, PostgresErrors::isLoginDenied, Deadline.in(CONNECT_WITHIN)));
+        try {
+            register(borrowed);
+            borrowed.prepare(Deadline.in(ANSWER_WITHIN));
+            Connection session = borrowed.connection();
+            // before LISTEN, because a proxy that pools by transaction would leave that in a session of another client
+            String id = ServerProcess.of(session).orElseThrow(this::proxyBetween) + " " + clientId;
+            PostgresSession.execute(session, "LISTEN " + channel(clientId));
+            String advisoryLock = SqlFragments.advisoryLock("'" + id + "'");
+            PostgresSession.execute(session, "SELECT pg_catalog.pg_advisory_lock(" + advisoryLock + ")");
+            connected(id);
+            if (reconnecting) {
+                handler.reconnected(id);
+            }
+            receive(borrowed);
+            PostgresSession.execute(session, "SELECT pg_catalog.pg_advisory_unlock(" + advisoryLock + ")");
+            PostgresSession.execute(session, "UNLISTEN " + channel(clientId));
+        } catch (SQLException | RuntimeException | Error e) {
+            borrowed.markBroken();
+            throw e;
+        } finally {
+            unregister();
+            borrowed.giveBack();
+        }
+    }
+
+    private LockBackendException proxyBetween() {
+        behindProxy.set();
+        return errors.proxyBetween();
+    }
+
+    private void receive(BorrowedConnection borrowed) throws SQLException {
+        PGConnection driver = borrowed.connection().unwrap(PGConnection.class);
+        while (!isClosed()) {
+            PGNotification[] notifications = driver.getNotifications(IDLE_MILLIS);
+            if (notifications == null || notifications.length == 0) {
+                if (!handler.isNeeded()) {
+                    return;
+                }
+                if (PostgresSession.isOnReadOnlyServer(borrowed.connection())) { // fails if the server is gone
+                    throw new SQLException("the server has become read-only");
+                }
+                continue;
+            }
+            for (PGNotification each : notifications) {
+                if (each.getName().equals(channel(clientId))) {
+                    handler.notified(each.getParameter());
+                }
+            }
+        }
+    }
+
+    private synchronized void register(BorrowedConnection borrowed) throws SQLException {
+        if (closed) {
+            throw new SQLException("closed");
+        }
+        connection = Optional.of(borrowed);
+    }
+
+    private synchronized void unregister() {
+        connection = Optional.empty();
+    }
+
+    private synchronized void connected(String id) {
+        waiterId.complete(id);
+    }
+
+    /** Returns whether there was a connection that received notifications. */
+    private synchronized boolean disconnected(Throwable cause) {
+        boolean wasConnected = waiterId.isDone() && !waiterId.isCompletedExceptionally();
+        waiterId.completeExceptionally(cause);
+        waiterId = new CompletableFuture<>();
+        return wasConnected;
+    }
+
+    private synchronized boolean isClosed() {
+        return closed;
+    }
+
+    /** Waits for a random part of the time, or until this listener is closed. */
+    private synchronized void pause(long millis) {
+        long end = System.nanoTime()
+                + TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
+        try {
+            for (long left = end - System.nanoTime(); !closed && left > 0; left = end - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
+        } catch (InterruptedException e) {
+            closed = true; // only an application that ends all threads of its JVM interrupts this one
+        }
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
+
+/** Commands that concern the session of a connection, and no lock. */
+public final class PostgresSession {
+
+    private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
+    private static final String IS_READ_ONLY_SERVER =
+            """
+            SELECT pg_catalog.pg_is_in_recovery() OR reset_val = 'on'
+            FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'
+            """;
+
+    /** A task in a transaction. */
+    interface Task<T> {
+        T run() throws SQLException;
+    }
+
+    private PostgresSession() {}
+
+    /** Whether no transaction is open. Sends nothing. */
+    public static boolean isIdle(Connection connection) throws SQLException {
+        return driver(connection)
+                .filter(driver -> driver.getTransactionState() != TransactionState.IDLE)
+                .isEmpty();
+    }
+
+    /** Empty if the connection belongs to another driver for PostgreSQL. */
+    static Optional<BaseConnection> driver(Connection connection) throws SQLException {
+        return connection.isWrapperFor(BaseConnection.class)
+                ? Optional.of(connection.unwrap(BaseConnection.class))
+                : Optional.empty();
+    }
+
+    /** Whether the server is a standby, or read-only by the configuration of the server, the database or the user. */
+    static boolean isOnReadOnlyServer(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(IS_READ_ONLY_SERVER)) {
+            return row.next() && row.getBoolean(1);
+        }
+    }
+
+    /** Runs a task in a READ COMMITTED transaction that begins with the settings of some retry strategies. */
+    static <T> T inTransaction(BorrowedConnection borrowed, Set<RetryStrategy> strategies, Task<T> task)
+            throws SQLException {
+        try {
+            execute(
+                    borrowed.connection(),
+                    Stream.concat(Stream.of(BEGIN), strategies.stream().map(RetryStrategy::setting))
+                            .filter(command -> !command.isEmpty())
+                            .collect(Collectors.joining("; ")));
+            T result = task.run();
+            execute(borrowed.connection(), "COMMIT");
+            return result;
+        } catch (SQLException | RuntimeException e) {
+            rollBack(borrowed, e);
+            throw e;
+        }
+    }
+
+    static void execute(Connection connection, String command) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(command);
+            StandbyWait.requireCompleted(statement);
+        }
+    }
+
+    private static void rollBack(BorrowedConnection borrowed, Exception cause) {
+        try {
+            execute(borrowed.connection(), "ROLLBACK");
+        } catch (SQLException e) {
+            cause.addSuppressed(e);
+            borrowed.markBroken();
+        }
+    }
+}

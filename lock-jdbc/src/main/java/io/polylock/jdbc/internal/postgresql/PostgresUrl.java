@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.table.DatabaseUrl;
+import io.polylock.jdbc.internal.table.JdbcUrl;
+import io.polylock.spi.BackendUrl;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** The settings in a {@code jdbc:postgresql:} URL. Immutable. */
+public final class PostgresUrl implements DatabaseUrl {
+
+    /** Accepts {@code postgres:} too, because some hosting platforms use it. */
+    public static final UrlSyntax SYNTAX = new UrlSyntax(
+            List.of("postgresql", "postgres"),
+            option -> PGProperty.forName(option) != null,
+            deadline -> Map.of("loginTimeout", Integer.toString(Math.max(1, deadline.remainingMillis() / 1_000))));
+
+    private static final int DEFAULT_CONNECT_SECONDS = 2;
+    private static final int MAXIMUM_CONNECT_SECONDS = 600;
+
+    private final JdbcUrl url;
+    private final String text;
+    private final Properties driverProperties;
+
+    /**
+     * Parses a URL.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message says why and contains no password
+     */
+    public PostgresUrl(BackendUrl parsed) {
+        this.url = new JdbcUrl(parsed, SYNTAX, Set.of());
+        String options =
+                url.driverUrl().options().stream().filter(JdbcUrl::isForDriver).collect(Collectors.joining("&"));
+        this.text = "jdbc:postgresql:" + url.driverUrl().place() + (options.isEmpty() ? "" : "?" + options);
+        this.driverProperties = Optional.ofNullable(Driver.parseURL(text, new Properties()))
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "the PostgreSQL driver cannot parse the jdbc URL; a port must be 1 to 65535"));
+    }
+
+    @Override
+    public JdbcUrl common() {
+        return url;
+    }
+
+    @Override
+    public ConnectionSource openPool() {
+        return ConnectionSource.openPool(
+                url.pool("TRANSACTION_READ_COMMITTED"), connections(), SessionSettings::applyTo);
+    }
+
+    /** A data source without a pool. */
+    DataSource connections() {
+        PGSimpleDataSource source = new PGSimpleDataSource();
+        source.setURL(text);
+        url.driverUrl().user().ifPresent(source::setUser);
+        url.driverUrl().password().ifPresent(source::setPassword);
+        int hosts = source.getServerNames().length;
+        if (!has(PGProperty.CONNECT_TIMEOUT)) {
+            // a host that is off must leave a part of the 2 s of a request to the next one
+            source.setConnectTimeout(hosts > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
+        }
+        if (!has(PGProperty.LOGIN_TIMEOUT)) {
+            source.setLoginTimeout(hosts * Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
+        }
+        if (!has(PGProperty.CANCEL_SIGNAL_TIMEOUT)) {
+            source.setCancelSignalTimeout(DEFAULT_CONNECT_SECONDS);
+        }
+        if (!has(PGProperty.APPLICATION_NAME)) {
+            source.setApplicationName("polylock");
+        }
+        if (!has(PGProperty.TCP_KEEP_ALIVE)) {
+            source.setTcpKeepAlive(true);
+        }
+        return source;
+    }
+
+    @Override
+    public String server() {
+        String hosts = driverProperties.getProperty("PGHOST", "localhost");
+        String ports = driverProperties.getProperty("PGPORT", "5432");
+        String[] host = hosts.split(",", -1);
+        String[] port = ports.split(",", -1);
+        StringBuilder server = new StringBuilder("PostgreSQL at ");
+        for (int i = 0; i < host.length; i++) {
+            server.append(i == 0 ? "" : ",").append(host[i]).append(':').append(i < port.length ? port[i] : port[0]);
+        }
+        return server.append('/')
+                .append(driverProperties.getProperty("PGDBNAME", ""))
+                .toString();
+    }
+
+    /** A timeout in the URL, or 0 if the URL has none. The value 0 in the URL means no limit and counts as the maximum. */
+    private int seconds(PGProperty timeout) {
+        return Optional.ofNullable(url.options().get(timeout.getName()))
+                .filter(value -> value.matches("[0-9]{1,9}"))
+                .map(Integer::valueOf)
+                .map(seconds -> seconds == 0 ? MAXIMUM_CONNECT_SECONDS : Math.min(seconds, MAXIMUM_CONNECT_SECONDS))
+                .orElse(0);
+    }
+
+    private boolean has(PGProperty option) {
+        return url.options().containsKey(option.getName());
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import io.polylock.LockBackendException;
+import io.polylock.jdbc.internal.connection.ExpiringFlag;
+import io.polylock.jdbc.internal.table.LockTable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The properties of the server and the lock table that decide whether locks are safe and releases can be notified. They are read before the
+ * first operation, and again after the server refused one. Thread-safe.
+ */
+final class ServerCapabilities {
+
+    /** A full notification queue stays full until the session that blocks it ends its transaction. */
+    private static final Duration QUEUE_FULL_PERIOD = Duration.ofSeconds(10);
+
+    private static final NamedStatement READ = NamedStatement.of(
+            """
+            SELECT (SELECT pg_catalog.format('%I.%I', nspname, relname)
+                    FROM (SELECT root.oid UNION SELECT relid FROM pg_catalog.pg_partition_tree(root.oid)) AS part (id)
+                    JOIN pg_catalog.pg_class AS each ON each.oid = id
+                    JOIN pg_catalog.pg_namespace AS its ON its.oid = relnamespace
+                    WHERE each.relkind <> 'p' AND each.relpersistence <> 'p' ORDER BY 1 LIMIT 1) AS unlogged,
+                   pg_catalog.has_function_privilege(
+                     'pg_catalog.pg_notify(pg_catalog.text, pg_catalog.text)', 'EXECUTE')
+                   AND pg_catalog.has_function_privilege('pg_catalog.pg_advisory_lock(bigint)', 'EXECUTE')
+                   AND pg_catalog.has_function_privilege('pg_catalog.pg_advisory_unlock(bigint)', 'EXECUTE')
+                   AND pg_catalog.has_function_privilege(
+                     'pg_catalog.pg_try_advisory_xact_lock_shared(bigint)', 'EXECUTE') AS may_notify
+            FROM pg_catalog.pg_class AS root WHERE root.oid = pg_catalog.to_regclass(:table)
+            """);
+
+    private final LockTable table;
+    private final PostgresErrors errors;
+    private final ExpiringFlag notificationQueueFull = new ExpiringFlag(QUEUE_FULL_PERIOD);
+    private volatile Optional<Properties> known = Optional.empty();
+
+    /**
+     * The answer of the server.
+     *
+     * @param unlogged the table, or a partition of it, that is empty after a crash
+     * @param mayNotify whether the user has the rights that release signals need
+     */
+    private record Properties(Optional<String> unlogged, boolean mayNotify) {}
+
+    ServerCapabilities(LockTable table, PostgresErrors errors) {
+        this.table = table;
+        this.errors = errors;
+    }
+
+    /**
+     * Reads the properties unless they are known.
+     *
+     * @throws LockBackendException if the table, or a partition of it, is UNLOGGED. A missing table passes, because the statement that
+     *     follows reports it
+     */
+    void check(Connection connection) throws SQLException {
+        if (known.isPresent()) {
+            return;
+        }
+        Optional<Properties> found = read(connection);
+        found.flatMap(Properties::unlogged).ifPresent(relation -> {
+            throw errors.unlogged(relation);
+        });
+        known = found;
+    }
+
+    /** Whether the user has the rights that release signals need. True until the properties are known. */
+    boolean mayNotify() {
+        return known.map(Properties::mayNotify).orElse(true);
+    }
+
+    /** Whether a notification can be sent now. A statement that tries it when it cannot fails, and with it the release. */
+    boolean canNotify() {
+        return mayNotify() && !notificationQueueFull.isSet();
+    }
+
+    void markNotificationQueueFull() {
+        notificationQueueFull.set();
+    }
+
+    void forget() {
+        known = Optional.empty();
+    }
+
+    private Optional<Properties> read(Connection connection) throws SQLException {
+        return READ.execute(
+                connection,
+                Map.of("table", table.quoted()),
+                row -> new Properties(Optional.ofNullable(row.getString("unlogged")), row.getBoolean("may_notify")));
+    }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.table;
+
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+
+/** A URL that the package of its database has checked. */
+public interface DatabaseUrl {
+
+    JdbcUrl common();
+
+    /** The product, hosts and database, for messages. */
+    String server();
+
+    /** Creates the backend's own pool, without connecting. */
+    ConnectionSource openPool();
+}

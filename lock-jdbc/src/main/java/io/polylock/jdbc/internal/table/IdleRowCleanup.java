@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.table;
+
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.Retention;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.spi.LockName;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Deletes the rows of locks that were unused for the retention, in small batches. Skips locked rows. Thread-safe. */
+public final class IdleRowCleanup {
+
+    private static final Duration LONGEST_PERIOD = Duration.ofMinutes(15);
+    private static final Duration BATCH_TIME_LIMIT = Duration.ofSeconds(5);
+
+    /** At the close, only the batch at the first name begins after this time. */
+    private static final Duration CLOSE_BUDGET = Duration.ofMillis(50);
+
+    private static final Duration CLOSE_BATCH_TIME_LIMIT = Duration.ofMillis(250);
+
+    private final Step step;
+    private final OperationExecutor executor;
+    private final Duration retention;
+    private final long periodNanos;
+    private final AtomicLong nextNanos;
+    private volatile Optional<String> lastAcquired = Optional.empty();
+    private volatile boolean hasStarted;
+
+    /** Deletes the idle rows among the next ones by name. */
+    public interface Step {
+
+        /**
+         * Runs one batch.
+         *
+         * @param after the name after which it begins; empty text for the first row
+         */
+        Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
+                throws SQLException;
+    }
+
+    /**
+     * The result of a step.
+     *
+     * @param next the name after which the next step begins; empty after the last row
+     */
+    public record Batch(Optional<String> next, int deleted) {}
+
+    public IdleRowCleanup(Step step, OperationExecutor executor, Retention retention) {
+        this.step = step;
+        this.executor = executor;
+        this.retention = retention.duration();
+        this.periodNanos =
+                Math.min(LONGEST_PERIOD.toNanos(), retention.duration().toNanos() / 4);
+        // a random start, because the clients of a service may have been started at the same moment
+        this.nextNanos =
+                new AtomicLong(System.nanoTime() + ThreadLocalRandom.current().nextLong(periodNanos / 10, periodNanos));
+    }
+
+    /** Starts a cleanup in the background if one is due and none runs. Called after each acquire, because rows appear only there. */
+    public void startIfDue(LockName acquired) {
+        lastAcquired = Optional.of(acquired.value());
+        long now = System.nanoTime();
+        long next = nextNanos.get();
+        if (next - now <= 0 && nextNanos.compareAndSet(next, now + LONGEST_PERIOD.toNanos())) {
+            hasStarted = true;
+            executor.runInBackground(() -> {
+                try {
+                    run(retention);
+                } finally {
+                    nextNanos.set(System.nanoTime() + periodNanos);
+                }
+            });
+        }
+    }
+
+    /**
+     * Cleans for a moment if the backend ends before its first cleanup, because a table may have only short-lived clients. Begins after the
+     * last lock of this client, so that clients with different locks reach different parts of a large table.
+     */
+    public void runAtClose() {
+        if (lastAcquired.isPresent() && !hasStarted) {
+            try {
+                Deadline lastStart = Deadline.in(CLOSE_BUDGET);
+                run(lastAcquired.get(), retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
+                run("", retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
+            } catch (LockBackendException e) {
+                SafeLog.log(Level.DEBUG, "the cleanup at the close failed", e);
+            }
+        }
+    }
+
+    /** Returns the number of deleted rows. */
+    public long run(Duration unusedFor) {
+        hasStarted = true;
+        return run("", unusedFor, Deadline.in(LONGEST_PERIOD), BATCH_TIME_LIMIT);
+    }
+
+    private long run(String after, Duration unusedFor, Deadline lastStart, Duration batchTimeLimit) {
+        Batch batch = deleteAfter(after, unusedFor, batchTimeLimit);
+        long deleted = batch.deleted();
+        while (batch.next().isPresent() && !lastStart.hasPassed()) {
+            batch = deleteAfter(batch.next().get(), unusedFor, batchTimeLimit);
+            deleted += batch.deleted();
+        }
+        return deleted;
+    }
+
+    private Batch deleteAfter(String name, Duration unusedFor, Duration timeLimit) {
+        return executor.runOnUnreservedConnection(
+                Deadline.in(timeLimit),
+                (connection, deadline) -> step.deleteAfter(connection, name, unusedFor, deadline));
+    }
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.table;
+
+import io.polylock.spi.LockBackend;
+import java.time.Duration;
+
+/**
+ * The backend of one database. All have the same features, because a backend on a data source must declare them before it knows its
+ * database. Release signals are absent if the pool has a single connection.
+ */
+public interface TableBackend extends LockBackend {
+
+    /** Creates the table if there is none. */
+    void createTable();
+
+    /** Deletes the rows of locks that were unused for this time, and returns their number. */
+    long deleteIdleRows(Duration retention);
+}

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.TableSettings;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Gives the tests of each database the parts of the backend that are not public. */
+public final class Internals {
+
+    private Internals() {}
+
+    public static long deleteIdleRows(JdbcLockBackend backend, Duration retention) {
+        return backend.deleteIdleRows(retention);
+    }
+
+    /** A backend that treats a pool as one that it has created. */
+    public static JdbcLockBackend onOwnPool(HikariDataSource pool, Product product) {
+        ConnectionSource connections = ConnectionSource.ofBackend(pool, pool, Optional::empty);
+        return new JdbcLockBackend(
+                TableSettings.of(LockTable.of("polylock")),
+                settings -> product.backend(connections, settings, product.title()));
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.token;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockManager;
+import io.polylock.servers.PostgresServer;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.RenewResult;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The backend around a failover. Each test has its own server, because it changes the settings. */
+class FailoverIT {
+
+    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final String CREATE = "&polylock.createTable=true";
+    private static final String CANCEL =
+            "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND application_name = 'polylock'";
+
+    @AutoClose
+    private final PostgresServer primary = PostgresServer.start();
+
+    @Test
+    void aRunningManagerLeavesAPrimaryThatHasBecomeReadOnly() throws Exception {
+        try (PostgresServer next = PostgresServer.start();
+                LockManager onNext = LockManager.open(next.url() + CREATE);
+                LockManager running =
+                        LockManager.open(primary.url().replace("/polylock", ",127.0.0.1:" + next.port() + "/polylock")
+                                + "&targetServerType=primary" + CREATE);
+                Admin admin = Admin.of(primary)) {
+            running.lock("job").acquire(WAIT).close();
+            admin.run("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
+
+            // each session applies the setting after a moment
+            Eventually.until(WAIT, () -> {
+                try (Lease lease = running.lock("job/" + UUID.randomUUID())
+                        .acquireAsync(WAIT)
+                        .join()) {
+                    return onNext.holder(lease.lockName()).isPresent();
+                }
+            });
+        }
+    }
+
+    @Test
+    void aCommitWhoseWaitForTheStandbyWasCancelledIsUnknown() {
+        try (LockBackend backend = LockBackend.open(BackendUrl.parse(primary.url() + CREATE));
+                Admin admin = Admin.of(primary)) {
+            LockRequest held = fresh("held").withAnswerWithin(WAIT);
+            assertThat(token(backend.tryAcquire(held))).isPositive();
+            admin.run("ALTER SYSTEM SET synchronous_standby_names = 'lost'", "SELECT pg_reload_conf()");
+
+            CompletableFuture<Acquisition> grant = cancelWait(
+                    admin,
+                    () -> backend.tryAcquire(fresh("job/" + UUID.randomUUID()).withAnswerWithin(WAIT)));
+            assertThatThrownBy(grant::join)
+                    .cause()
+                    .isInstanceOfSatisfying(LockBackendException.class, FailoverIT::assertUnknown);
+
+            BatchRenewal batch = backend.feature(BatchRenewal.class).orElseThrow();
+            assertThat(cancelWait(admin, () -> batch.renewAll(List.of(held))).join())
+                    .singleElement()
+                    .isInstanceOfSatisfying(RenewResult.Failed.class, failed -> assertUnknown(failed.failure()));
+        }
+    }
+
+    private static void assertUnknown(LockBackendException failure) {
+        assertThat(failure).hasMessageContaining("synchronous standby");
+        assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    /** Sends requests until the server has applied its new settings and one of them waits. Cancels that wait. */
+    private static <T> CompletableFuture<T> cancelWait(Admin admin, Supplier<T> request) {
+        Deque<CompletableFuture<T>> sent = new ArrayDeque<>();
+        Eventually.until(WAIT, () -> {
+            if (sent.isEmpty() || sent.getLast().isDone()) {
+                sent.add(CompletableFuture.supplyAsync(request));
+            }
+            return admin.ask(CANCEL).equals("1");
+        });
+        return sent.getLast();
+    }
+}

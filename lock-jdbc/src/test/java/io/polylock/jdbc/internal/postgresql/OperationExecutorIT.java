@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.Deadline;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.servers.PostgresServer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Operations on the only connection of a pool that the backend has created. */
+class OperationExecutorIT {
+
+    private PostgresServer server;
+    private HikariDataSource pool;
+    private OperationExecutor executor;
+
+    @BeforeEach
+    void open() {
+        server = PostgresServer.start();
+        pool = new HikariDataSource();
+        pool.setJdbcUrl(server.url());
+        pool.setMaximumPoolSize(1);
+        LockTable table = LockTable.of("polylock");
+        PostgresErrors errors = new PostgresErrors(table, "PostgreSQL");
+        executor = new OperationExecutor(
+                ConnectionSource.ofBackend(pool, pool, Optional::empty),
+                new PostgresDialect(errors, new ServerCapabilities(table, errors)));
+    }
+
+    @AfterEach
+    void close() {
+        executor.close();
+        pool.close();
+        server.close();
+    }
+
+    @Test
+    void anOperationRunsOnTheCallersThreadIfTheConnectionIsIdle() {
+        assertThat(threadOfAnOperation()).isNotSameAs(Thread.currentThread());
+        assertThat(threadOfAnOperation()).isSameAs(Thread.currentThread());
+    }
+
+    @Test
+    void theConnectionIsReplacedAfterAStackOverflowOnTheCallersThread() {
+        threadOfAnOperation();
+        assertThatThrownBy(() -> executor.run(deadline(), (connection, deadline) -> {
+                    throw new StackOverflowError("of the caller");
+                }))
+                .isInstanceOf(StackOverflowError.class);
+
+        assertThat(threadOfAnOperation()).isNotNull();
+    }
+
+    @Test
+    void anOperationOnTheCallersThreadEndsAtItsDeadlineAlthoughEachAnswerComesInTime() {
+        threadOfAnOperation();
+        AtomicInteger statements = new AtomicInteger();
+
+        assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofSeconds(2)), (connection, deadline) -> {
+                    while (statements.incrementAndGet() < 100) {
+                        PostgresSession.execute(connection, "SELECT pg_sleep(0.2)");
+                    }
+                    return Thread.currentThread();
+                }))
+                .isInstanceOf(LockBackendException.class);
+
+        assertThat(statements).hasValueLessThan(100);
+        assertThat(threadOfAnOperation()).isNotNull();
+    }
+
+    @Test
+    void aClosedExecutorRefusesOperations() {
+        executor.close();
+
+        assertThatThrownBy(this::threadOfAnOperation)
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessage("the backend PostgreSQL, table public.polylock is closed");
+    }
+
+    private Thread threadOfAnOperation() {
+        return executor.run(deadline(), (connection, deadline) -> Thread.currentThread());
+    }
+
+    private static Deadline deadline() {
+        return Deadline.in(Duration.ofSeconds(10));
+    }
+}

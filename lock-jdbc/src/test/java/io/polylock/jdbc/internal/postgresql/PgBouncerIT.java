@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.postgresql;
+
+import static io.polylock.servers.testing.TestRequests.contended;
+import static io.polylock.servers.testing.TestRequests.failure;
+import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.TestRequests.token;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockManager;
+import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.JdbcLockBackendFactory;
+import io.polylock.servers.PostgresServer;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Inspection;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.RenewResult;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real PgBouncer that pools by transaction. The system property {@code polylock.pgbouncer.binary} contains its path. */
+@Tag("full")
+class PgBouncerIT {
+
+    private static final int CYCLES = 1_000;
+
+    @TempDir
+    private static Path directory;
+
+    private static PostgresServer server;
+    private static Process proxy;
+    private static String url;
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = PostgresServer.start();
+        open(server.url() + "&polylock.createTable=true").close();
+        try (Admin admin = Admin.of(server)) {
+            admin.run("ALTER DATABASE polylock SET default_transaction_isolation = serializable");
+        }
+        int port;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+        }
+        Path users = Files.writeString(directory.resolve("users.txt"), "\"polylock\" \"example\"\n");
+        Path settings = Files.writeString(
+                directory.resolve("pgbouncer.ini"),
+                """
+                [databases]
+                polylock = host=127.0.0.1 port=%s dbname=polylock user=polylock
+                [pgbouncer]
+                listen_addr = 127.0.0.1
+                listen_port = %s
+                unix_socket_dir =
+                auth_type = md5
+                auth_file = %s
+                pool_mode = transaction
+                default_pool_size = 2
+                ignore_startup_parameters = extra_float_digits
+                """
+                        .formatted(server.port(), port, users));
+        List<String> command = new ArrayList<>();
+        command.add(System.getProperty("polylock.pgbouncer.binary", "/usr/sbin/pgbouncer"));
+        if (System.getProperty("user.name").equals("root")) {
+            command.addAll(List.of("-u", "nobody")); // PgBouncer does not run as root
+        }
+        command.add(settings.toString());
+        proxy = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("log").toFile())
+                .start();
+        url = "jdbc:postgresql://127.0.0.1:" + port + "/polylock?user=polylock&password=example&prepareThreshold=0";
+        Eventually.until(Duration.ofSeconds(20), PgBouncerIT::answers);
+    }
+
+    @AfterAll
+    static void stop() throws InterruptedException {
+        proxy.destroyForcibly();
+        assertThat(proxy.waitFor(20, TimeUnit.SECONDS)).isTrue();
+        server.close();
+    }
+
+    @Test
+    void everyOperationWorksThroughTheProxy() {
+        try (LockBackend proxied = open(url);
+                LockBackend direct = open(server.url())) {
+            for (int i = 0; i < CYCLES; i++) {
+                LockRequest request = fresh("orders/" + i % 10);
+                assertThat(token(proxied.tryAcquire(request))).isPositive();
+                contended(direct.tryAcquire(fresh("orders/" + i % 10)));
+                assertThat(proxied.renew(request)).isEqualTo(Ownership.HELD);
+                assertThat(proxied.release(request)).isEqualTo(Ownership.HELD);
+            }
+        }
+    }
+
+    @Test
+    void settingsOfAStatementDoNotReachOtherClients() throws SQLException {
+        try (LockBackend proxied = open(url);
+                Connection other = DriverManager.getConnection(url)) {
+            for (int i = 0; i < 20; i++) {
+                LockRequest request = fresh("settings");
+                assertThat(token(proxied.tryAcquire(request))).isPositive();
+                assertThat(query(other, "SHOW lock_timeout")).isEqualTo("0");
+                assertThat(query(other, "SHOW enable_seqscan")).isEqualTo("on");
+                assertThat(query(other, "SHOW transaction_isolation")).isEqualTo("serializable");
+                assertThat(proxied.release(request)).isEqualTo(Ownership.HELD);
+            }
+        }
+    }
+
+    @Test
+    void requestsForALockedTableLeaveNoBlockedProcess() {
+        try (HikariDataSource pool = new HikariDataSource();
+                LockBackend own = open(url);
+                LockBackend foreign = JdbcLockBackend.of(pool);
+                Admin migration = Admin.of(server)) {
+            pool.setJdbcUrl(url);
+            for (LockBackend backend : List.of(own, foreign)) {
+                BatchRenewal batch = backend.feature(BatchRenewal.class).orElseThrow();
+                Inspection inspection = backend.feature(Inspection.class).orElseThrow();
+                assertThat(batch.renewAll(List.of(fresh("connect")))).hasSize(1);
+                LockRequest request = fresh("blocked").withAnswerWithin(Duration.ofMillis(200));
+                migration.run("BEGIN", "LOCK TABLE polylock");
+
+                failure(() -> backend.tryAcquire(request));
+                failure(() -> backend.release(request));
+                failure(() -> inspection.inspect(request.name(), request.answerWithin()));
+                assertThat(batch.renewAll(List.of(request))).hasOnlyElementsOfType(RenewResult.Failed.class);
+
+                Eventually.until(Duration.ofSeconds(5), () -> migration
+                        .ask("SELECT count(*) FROM pg_locks WHERE NOT granted")
+                        .equals("0"));
+                migration.run("COMMIT");
+            }
+        }
+    }
+
+    @Test
+    void aLoginThatTheProxyRejectsIsRefused() {
+        try (LockManager locks = LockManager.open(url.replace("password=example", "password=wrong"))) {
+            assertThatThrownBy(() -> locks.lock("job").acquire(Duration.ofSeconds(20)))
+                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
+                            .isEqualTo(Outcome.REFUSED));
+        }
+    }
+
+    @Test
+    void noSessionListensThroughTheProxyAndWaitingCallsPoll() throws Exception {
+        try (LockBackend proxied = open(url)) {
+            LockRequest request = fresh("listened");
+            assertThat(token(proxied.tryAcquire(request))).isPositive();
+            ReleaseSignals signals = proxied.feature(ReleaseSignals.class).orElseThrow();
+            assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofSeconds(5)))
+                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
+                            .isEqualTo(Outcome.REFUSED))
+                    .hasMessageContaining("is reached through a proxy");
+            // the next subscription needs no time, because the refusal is known
+            assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofNanos(1)))
+                    .hasMessageContaining("is reached through a proxy");
+        }
+        assertNoSessionListens();
+        try (LockManager holding = LockManager.open(server.url());
+                LockManager waiting = LockManager.open(url)) {
+            Lease held = holding.lock("waited for").tryAcquire().orElseThrow();
+            CompletableFuture<Lease> next = waiting.lock("waited for").acquireAsync(Duration.ofSeconds(30));
+            held.close();
+            next.get(30, TimeUnit.SECONDS).close();
+        }
+    }
+
+    /** Checks both sessions in the pool of the proxy. Each stays reserved during a transaction. */
+    private static void assertNoSessionListens() throws SQLException {
+        try (Connection one = DriverManager.getConnection(url);
+                Connection two = DriverManager.getConnection(url)) {
+            for (Connection each : List.of(one, two)) {
+                each.setAutoCommit(false);
+                assertThat(query(each, "SELECT count(*) FROM pg_listening_channels()"))
+                        .isEqualTo("0");
+            }
+        }
+    }
+
+    private static boolean answers() {
+        try (Connection connection = DriverManager.getConnection(url)) {
+            return connection.isValid(2);
+        } catch (SQLException e) {
+            assertThat(proxy.isAlive()).as("PgBouncer runs").isTrue();
+            return false;
+        }
+    }
+
+    private static LockBackend open(String at) {
+        return new JdbcLockBackendFactory().open(BackendUrl.parse(at));
+    }
+
+    private static String query(Connection connection, String query) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(query)) {
+            return row.next() ? row.getString(1) : "";
+        }
+    }
+}
