@@ -124,8 +124,9 @@ public final class MySqlErrors {
     LockBackendException noKey(String table) {
         return new LockBackendException(
                 Outcome.UNKNOWN,
-                general.server() + " did not report the result of a statement; remove all triggers from " + table
-                        + ", and do not connect through a proxy that changes LAST_INSERT_ID");
+                general.server()
+                        + " did not report the result of a statement; remove all triggers and AUTO_INCREMENT columns from "
+                        + table + ", and do not connect through a proxy that changes LAST_INSERT_ID");
     }
 
     private static Optional<String> refusal(int number, String reason, String table) {

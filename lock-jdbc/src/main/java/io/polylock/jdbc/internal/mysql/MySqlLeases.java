@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import io.polylock.LockBackendException;
 import io.polylock.internal.support.Deadline;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Fencing;
@@ -16,6 +17,9 @@ import java.util.OptionalLong;
  * which depends on an option of the driver. If a statement has changed nothing and has no key, a read tells why. Thread-safe.
  */
 record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) {
+
+    /** A token is at least the time in microseconds. A smaller key is that of an AUTO_INCREMENT column that was added after the check. */
+    private static final long LEAST_TOKEN = 1L << 40;
 
     /** The result of a renewal or a release, and whether another client waits for the lock. */
     record Result(Ownership ownership, Interest ofOthers) {}
@@ -59,6 +63,9 @@ record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) 
         if (key >= MySqlStatements.CONTENDED) {
             return new Acquisition.Contended(LockRow.remaining(key - MySqlStatements.CONTENDED));
         }
+        if (key < LEAST_TOKEN) {
+            throw noAnswerInKey();
+        }
         if (key >= Fencing.TOKEN_LIMIT) { // the table lacks its check
             throw errors.general().tokensExhausted(request.name().value());
         }
@@ -83,9 +90,13 @@ record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) 
     private long key(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
         TimedStatements.Reply reply = timed.update(connection, sql, deadline);
         if (reply.key() == 0 && reply.count() > 0) {
-            table.forgetCheck();
-            throw errors.noKey(table.name());
+            throw noAnswerInKey();
         }
         return reply.key();
+    }
+
+    private LockBackendException noAnswerInKey() {
+        table.forgetCheck();
+        return errors.noKey(table.name());
     }
 }

@@ -39,7 +39,10 @@ final class MySqlStatements {
     /** The key of a release for whose lock another client waits. */
     static final long HELD_WITH_WAITERS = 3;
 
-    /** True, or an overflow error on a read-only server. Without it an administrator would get locks there. */
+    /**
+     * True, or an overflow error on a read-only server. Without it an administrator would get locks there, and
+     * reads would answer from the old data of a replica or a former primary.
+     */
     static final String WRITABLE = "9223372036854775807 + (CONCAT(@@read_only) NOT IN ('0', 'OFF')) > 0";
 
     private static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
@@ -139,7 +142,7 @@ final class MySqlStatements {
 
     /** Reads {@link LockRow}s, and waits for no other transaction. */
     BoundSql rows(Collection<String> names) {
-        return withNames(ROW + table + " WHERE name IN ", names, "");
+        return withNames(ROW + expand("$TABLE WHERE $WRITABLE AND name IN "), names, "");
     }
 
     /** Reads those {@link LockRow}s that no other transaction has locked. */
@@ -150,7 +153,7 @@ final class MySqlStatements {
     /** Reads the {@link LockRow}s of held locks after a name. */
     BoundSql heldRows(byte[] after, int limit) {
         return new BoundSql(
-                ROW + table + " WHERE name >= ? AND expires > " + NOW + " ORDER BY name LIMIT ?",
+                ROW + expand("$TABLE WHERE $WRITABLE AND name >= ? AND expires > $NOW ORDER BY name LIMIT ?"),
                 List.of(successor(after), limit));
     }
 

@@ -12,6 +12,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Internals;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -71,6 +72,15 @@ class MySqlRefusalsIT {
     }
 
     @Test
+    void aGeneratedKeyThatIsAddedLaterIsNoFencingToken() {
+        JdbcLockBackend backend = DATABASE.backend("");
+        DATABASE.execute("ALTER TABLE polylock ADD id INT AUTO_INCREMENT, ADD KEY (id)");
+
+        assertFails(backend, Outcome.UNKNOWN, "AUTO_INCREMENT");
+        assertFails(backend, Outcome.REFUSED, "auto_increment");
+    }
+
+    @Test
     void aUserNeedsOnlyFourRightsAndTheTableMayBeInAnotherDatabase() {
         DATABASE.execute(
                 "CREATE DATABASE ops; CREATE USER plain@'127.0.0.1' IDENTIFIED BY 'hush'; GRANT SELECT ON polylock.* TO plain@'127.0.0.1'");
@@ -120,7 +130,10 @@ class MySqlRefusalsIT {
 
             assertFails(backend, Outcome.NOT_APPLIED, "is read-only");
             for (Runnable request : List.<Runnable>of(
-                    () -> backend.renew(lease), () -> backend.release(lease), () -> backend.renew(fresh("absent")))) {
+                    () -> backend.renew(lease),
+                    () -> backend.release(lease),
+                    () -> backend.renew(fresh("absent")),
+                    () -> backend.feature(Inspection.class).orElseThrow().inspect(lease.name(), Database.PATIENCE))) {
                 assertThat(failure(request)).hasMessageContaining("is read-only");
             }
             assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(List.of(lease)))
