@@ -243,6 +243,7 @@ class DiscoveryTest {
         "rediss-sentinel://h/x, 'write rediss+sentinel://host:port,host:port/service'",
         "redis+unix:///run/redis.sock, a client with a socket factory",
         "unix:///run/redis.sock, a client with a socket factory",
+        "mysql://me:hunter2@h/db, write jdbc:mysql://host:port/database",
         "postgres://me:hunter2@h/db, write jdbc:postgresql://host:port/database",
         "postgresql+asyncpg://me:hunter2@h/db, write jdbc:postgresql://host:port/database"
     })
