@@ -24,6 +24,16 @@ record BareSqlClient(HikariDataSource pool, String upsert) implements LockClient
                 """);
     }
 
+    static LockClient onMySql(String url) {
+        return new BareSqlClient(
+                SqlPools.open(url),
+                """
+                INSERT INTO bench_bare VALUES (?, ?, UTC_TIMESTAMP(6) + INTERVAL 30 SECOND)
+                ON DUPLICATE KEY UPDATE owner = IF(expires_at < UTC_TIMESTAMP(6), VALUES(owner), owner),
+                expires_at = IF(expires_at < UTC_TIMESTAMP(6), VALUES(expires_at), expires_at)
+                """);
+    }
+
     @Override
     public HeldLock acquire(String name) throws SQLException {
         String owner = OwnerToken.random().value();

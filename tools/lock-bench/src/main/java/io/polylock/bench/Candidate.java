@@ -23,7 +23,13 @@ enum Candidate {
     SHEDLOCK_POSTGRES("ShedLock", StoreType.POSTGRESQL, Role.NON_WAITING_LIBRARY, ShedLockClient::throughDataSource),
     BARE_QUORUM("bare commands", StoreType.QUORUM, Role.BARE, BareQuorumClient::new),
     POLYLOCK_QUORUM("Polylock", StoreType.QUORUM, Role.POLYLOCK, PolylockClient::open),
-    MULTI_LOCK("Redisson multi-lock", StoreType.QUORUM, Role.LIBRARY, RedissonLockClient::multi);
+    MULTI_LOCK("Redisson multi-lock", StoreType.QUORUM, Role.LIBRARY, RedissonLockClient::multi),
+    BARE_MYSQL("bare statements", StoreType.MYSQL, Role.BARE, BareSqlClient::onMySql),
+    POLYLOCK_MYSQL("Polylock", StoreType.MYSQL, Role.POLYLOCK, PolylockClient::byJdbcUrl),
+    POLYLOCK_MYSQL_DATA_SOURCE(
+            "Polylock through a DataSource", StoreType.MYSQL, Role.POLYLOCK, PolylockClient::throughDataSource),
+    SPRING_MYSQL("Spring Integration", StoreType.MYSQL, Role.LIBRARY, SpringLockClient::onMySql),
+    SHEDLOCK_MYSQL("ShedLock", StoreType.MYSQL, Role.LIBRARY, ShedLockClient::askingAgain);
 
     /** The role of a candidate in the comparison. */
     enum Role {

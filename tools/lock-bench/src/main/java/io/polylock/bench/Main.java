@@ -41,8 +41,9 @@ final class Main implements Callable<Integer> {
             names = "--stores",
             split = ",",
             paramLabel = "NAME",
-            description = "The stores to measure: ${COMPLETION-CANDIDATES}; all by default.")
-    private List<StoreType> stores = List.of(StoreType.values());
+            description =
+                    "The stores to measure: ${COMPLETION-CANDIDATES}; by default all but mysql, which needs a server and a driver.")
+    private List<StoreType> stores = List.of(StoreType.REDIS, StoreType.POSTGRESQL, StoreType.QUORUM);
 
     @Option(
             names = "--workloads",

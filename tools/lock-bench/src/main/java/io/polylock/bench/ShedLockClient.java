@@ -4,8 +4,11 @@ package io.polylock.bench;
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import net.javacrumbs.shedlock.provider.redis.jedis4.JedisLockProvider;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
@@ -21,6 +24,7 @@ import redis.clients.jedis.RedisClient;
 record ShedLockClient(LockProvider locks, Runnable closing) implements LockClient {
 
     private static final Duration TTL = Duration.ofSeconds(30);
+    private static final Duration PAUSE = Duration.ofMillis(10);
 
     static LockClient throughJedis(String url) {
         RedisClient redis = JedisPools.open(url);
@@ -33,7 +37,7 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
     }
 
     /** With auto-commit, which saves the round trip of each commit. */
-    static LockClient throughDataSource(String url) {
+    static ShedLockClient throughDataSource(String url) {
         HikariDataSource pool = SqlPools.open(url);
         return new ShedLockClient(
                 new JdbcTemplateLockProvider(JdbcTemplateLockProvider.Configuration.builder()
@@ -42,6 +46,21 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
                         .usingDbTime()
                         .build()),
                 pool::close);
+    }
+
+    /** Waits as an application would have to: it asks again after a pause. */
+    static LockClient askingAgain(String url) {
+        ShedLockClient once = throughDataSource(url);
+        LockProvider waiting = lock -> {
+            long end = System.nanoTime() + TTL.toNanos();
+            Optional<SimpleLock> held = once.locks.lock(lock);
+            while (held.isEmpty() && end - System.nanoTime() > 0) {
+                LockSupport.parkNanos(PAUSE.toNanos());
+                held = once.locks.lock(lock);
+            }
+            return held;
+        };
+        return new ShedLockClient(waiting, once.closing);
     }
 
     @Override

@@ -36,6 +36,11 @@ record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing)
         return throughDataSource(url, insert -> insert + " ON CONFLICT DO NOTHING");
     }
 
+    /** With an insertion that does not fail if the lock is taken. */
+    static LockClient onMySql(String url) {
+        return throughDataSource(url, insert -> insert.replaceFirst("INSERT", "INSERT IGNORE"));
+    }
+
     private static LockClient throughDataSource(String url, UnaryOperator<String> dialect) {
         HikariDataSource pool = SqlPools.open(url);
         DefaultLockRepository repository = new DefaultLockRepository(pool);

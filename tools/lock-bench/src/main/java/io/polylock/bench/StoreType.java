@@ -23,6 +23,12 @@ enum StoreType {
         RunningStore open(Optional<String> url) {
             return url.map(RedisStore::at).orElseGet(() -> RedisStore.startQuorum(NODES));
         }
+    },
+    MYSQL("MySQL or MariaDB", 3306) {
+        @Override
+        RunningStore open(Optional<String> url) {
+            return url.map(MySqlStore::at).orElseGet(MySqlStore::start);
+        }
     };
 
     private static final int NODES = 5;

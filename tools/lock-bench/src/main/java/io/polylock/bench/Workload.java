@@ -40,7 +40,8 @@ enum Workload {
         return switch (this) {
             case BUSY -> candidate.role() != Role.BARE;
             case BUSY_CROWD, BUSY_ASYNC -> candidate.role() == Role.POLYLOCK;
-            case CONTENDED, WAITING -> candidate.waits();
+            case CONTENDED -> candidate.waits();
+            case WAITING -> candidate.waits() && candidate != Candidate.SHEDLOCK_MYSQL;
             case UNCONTENDED, UNCONTENDED_DELAYED -> true;
             case RENEWAL ->
                 candidate == Candidate.RLOCK

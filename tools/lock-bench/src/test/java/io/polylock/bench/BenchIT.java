@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class BenchIT {
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MYSQL")
     void everyCandidateLocksThroughTheProxyAndExcludes(StoreType type) throws Exception {
         try (RunningStore store = type.open(Optional.empty());
                 DelayProxy proxy = new DelayProxy(Workload.DELAY)) {
