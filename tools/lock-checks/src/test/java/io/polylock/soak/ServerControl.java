@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.soak;
 
+import io.polylock.servers.MySqlServer;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import java.util.function.Consumer;
@@ -17,6 +18,10 @@ record ServerControl(int port, Runnable pause, Runnable resume, Runnable kill, R
     }
 
     static ServerControl of(PostgresServer server) {
+        return new ServerControl(server.port(), server::pause, server::resume, server::kill, server::restart);
+    }
+
+    static ServerControl of(MySqlServer server) {
         return new ServerControl(server.port(), server::pause, server::resume, server::kill, server::restart);
     }
 

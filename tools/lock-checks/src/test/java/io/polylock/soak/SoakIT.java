@@ -45,6 +45,12 @@ class SoakIT {
         soak(SoakStore::postgres);
     }
 
+    @Test
+    @Tag("mysql")
+    void mySql() throws Exception {
+        soak(SoakStore::mySql);
+    }
+
     private static void soak(Supplier<SoakStore> start) throws Exception {
         try (SoakStore store = start.get()) {
             System.out.println("soak of " + store.backend() + ", seed " + SEED);

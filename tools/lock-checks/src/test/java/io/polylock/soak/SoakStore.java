@@ -4,6 +4,7 @@ package io.polylock.soak;
 import io.polylock.redlock.NodeStatus;
 import io.polylock.redlock.RedlockBackend;
 import io.polylock.servers.LockServer;
+import io.polylock.servers.MySqlServer;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.RedisSentinels;
@@ -58,6 +59,14 @@ record SoakStore(
         LockBackend.open(BackendUrl.parse(server.url() + "&polylock.createTable=true"))
                 .close();
         return persistent("postgresql", server, server.url(), ServerControl.of(server));
+    }
+
+    /** Writes each commit to the operating system, so that a kill of the server loses none. */
+    static SoakStore mySql() {
+        MySqlServer server = MySqlServer.start("innodb-flush-log-at-trx-commit=2");
+        LockBackend.open(BackendUrl.parse(server.url() + "&polylock.createTable=true"))
+                .close();
+        return persistent("mysql", server, server.url(), ServerControl.of(server));
     }
 
     /**
