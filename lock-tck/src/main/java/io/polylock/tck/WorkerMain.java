@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LossCause;
 import io.polylock.ManagerOptions;
@@ -32,7 +33,7 @@ import java.util.concurrent.locks.LockSupport;
  * The program of a {@link WorkerProcess}, which acquires and releases locks for the rules about processes.
  *
  * <ol>
- *   <li>It reads the URL of the store from the first line of its input.
+ *   <li>It reads the URL of the store from the first line of its input, and connects.
  *   <li>It reads one {@link Command} from each further line, and writes the answer to its output.
  *   <li>It ends with an error if a command fails, and at the end of its input, so that it never outlives the test.
  * </ol>
@@ -67,6 +68,8 @@ final class WorkerMain {
     /** Longer than any rule takes. */
     private static final Duration LONG_WAIT = Duration.ofMinutes(2);
 
+    private static final Duration CONNECT_TIME_LIMIT = Duration.ofSeconds(30);
+
     /** The time between reading and writing the number, in which a second holder would cause a lost update. */
     private static final Duration READ_TO_WRITE = Duration.ofMillis(1);
 
@@ -90,7 +93,17 @@ final class WorkerMain {
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), false, UTF_8);
         // never closed, because PRO-5 is about a manager that stays open
         WorkerMain worker = new WorkerMain(LockManager.open(url, options), out);
+        worker.connect();
         while (worker.execute(input.take().split(" ", MOST_ARGUMENTS))) {}
+    }
+
+    /** Loads the client and connects as a part of the start, so that this does not use up the time limit of a rule's request. */
+    private void connect() {
+        try {
+            locks.ping(CONNECT_TIME_LIMIT);
+        } catch (LockBackendException e) {
+            out.println("the first connection failed: " + e.getMessage()); // a lasting failure also fails the first command
+        }
     }
 
     private static void read(BlockingQueue<String> input) {
