@@ -10,7 +10,7 @@ import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.BeanFactory;
 
-/** Creates the table of the PostgreSQL backend before other beans get the manager. */
+/** Creates the table of the JDBC backend before other beans get the manager. */
 final class JdbcStore {
 
     private static final Log LOG = LogFactory.getLog(JdbcStore.class);
@@ -31,7 +31,8 @@ final class JdbcStore {
                 jdbc.createTable();
             } catch (LockBackendException e) {
                 LOG.warn("Polylock could not create its table (" + e.getMessage()
-                        + "): correct the cause and restart, or run io/polylock/jdbc/polylock.sql");
+                        + "): correct the cause and restart, or run io/polylock/jdbc/polylock.sql on PostgreSQL,"
+ + " or io/polylock/jdbc/polylock-mysql.sql on MySQL and MariaDB");
             }
         }
     }

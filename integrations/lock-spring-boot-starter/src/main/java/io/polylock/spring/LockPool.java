@@ -33,7 +33,7 @@ final class LockPool extends HikariDataSource {
         setInitializationFailTimeout(-1);
         setAutoCommit(true);
         setReadOnly(false);
-        setTransactionIsolation("TRANSACTION_READ_COMMITTED");
+        LockIsolation.of(this).ifPresent(this::setTransactionIsolation);
     }
 
     /** Returns the current pool of a data source. A wrapper may replace its pool to change the credentials. */

@@ -32,6 +32,7 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
         hints.resources().registerPattern("io/polylock/jdbc/polylock.sql");
+        hints.resources().registerPattern("io/polylock/jdbc/polylock-mysql.sql");
         hints.reflection().registerType(LockKey.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
         hints.reflection()
                 .registerTypeIfPresent(

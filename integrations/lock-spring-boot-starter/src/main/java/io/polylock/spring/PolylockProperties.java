@@ -22,8 +22,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param answerWithin Time limit of one request to the store.
  * @param closeGrace Time that the application waits at shutdown for the release of its locks.
  * @param keyPrefix Start of the keys in Redis. Processes exclude each other only if they use the same prefix.
- * @param table Table in PostgreSQL. Processes exclude each other only if they use the same table.
- * @param createTable Whether a missing table is created at the start.
+ * @param table Table in PostgreSQL, MySQL or MariaDB. On the last two, the schema public means the database of the
+ *     connection. Processes exclude each other only if they use the same table.
+ * @param createTable Whether a missing table is created at the start. A migration can run io/polylock/jdbc/polylock.sql
+ *     (PostgreSQL) or io/polylock/jdbc/polylock-mysql.sql (MySQL and MariaDB) instead.
  * @param poolSize Maximum size of the pool that the locks get with the settings of the DataSource.
  * @param sharePool Whether the locks use the DataSource itself, where they compete with transactions for connections.
  * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.

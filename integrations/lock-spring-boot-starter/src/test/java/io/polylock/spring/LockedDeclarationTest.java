@@ -166,5 +166,7 @@ class LockedDeclarationTest {
                 .accepts(hints);
         assertThat(RuntimeHintsPredicates.resource().forResource("io/polylock/jdbc/polylock.sql"))
                 .accepts(hints);
+        assertThat(RuntimeHintsPredicates.resource().forResource("io/polylock/jdbc/polylock-mysql.sql"))
+                .accepts(hints);
     }
 }
