@@ -2,6 +2,7 @@
 package io.polylock.cli;
 
 import io.polylock.command.LockCommands;
+import io.polylock.command.MissingDriver;
 import io.polylock.tck.cli.TckCommand;
 import io.polylock.tck.cli.UsageErrorHandler;
 import picocli.CommandLine;
@@ -48,7 +49,7 @@ public final class Main implements Runnable {
         LockCommands.commandLine().getSubcommands().forEach(polylock::addSubcommand);
         return polylock.setColorScheme(Help.defaultColorScheme(ansi()))
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .setParameterExceptionHandler(new UsageErrorHandler())
+                .setParameterExceptionHandler((e, args) -> new UsageErrorHandler().handleParseException(MissingDriver.explain(e), args))
                 .setExecutionExceptionHandler((e, line, parsed) -> {
                     line.getErr().println(e instanceof CommandFailure ? e.getMessage() : "polylock failed: " + e);
                     return CommandLine.ExitCode.SOFTWARE;

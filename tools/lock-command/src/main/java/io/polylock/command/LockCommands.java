@@ -22,7 +22,10 @@ import picocli.CommandLine.Spec;
             "  export POLYLOCK_URL=redis://localhost:6379",
             "  polylock run -n backup pg_dump shop    runs pg_dump if no other machine does",
             "  polylock ls                            shows which process holds which lock",
-            "  polylock release backup                takes a lock away from its holder"
+            "  polylock release backup                takes a lock away from its holder",
+            "",
+            "MySQL and MariaDB need the jar of their JDBC driver in the directory drivers",
+            "next to the script polylock, or in the directory that POLYLOCK_DRIVERS names."
         },
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true,

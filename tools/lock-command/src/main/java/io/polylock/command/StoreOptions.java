@@ -65,7 +65,7 @@ final class StoreOptions {
                     text,
                     ManagerOptions.DEFAULTS.withAnswerWithin(ANSWER_WITHIN).withCloseGrace(Duration.ZERO));
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(line(), String.valueOf(e.getMessage()), e);
+            throw MissingDriver.explain(new ParameterException(line(), String.valueOf(e.getMessage()), e));
         }
     }
 

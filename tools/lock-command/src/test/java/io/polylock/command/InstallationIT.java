@@ -61,7 +61,8 @@ class InstallationIT {
             assertThat(jar.stream().map(ZipEntry::getName))
                     .contains("META-INF/LICENSE-polylock", "META-INF/LICENSE-redis-clients", "META-INF/LICENSE-kryo")
                     .noneMatch(name -> name.matches(".*module-info\\.class|META-INF/.*\\.(SF|DSA|RSA)"))
-                    .noneMatch(name -> name.startsWith("org/junit") || name.startsWith("io/polylock/servers"));
+                    .noneMatch(name -> name.startsWith("org/junit") || name.startsWith("io/polylock/servers"))
+                    .noneMatch(name -> name.startsWith("com/mysql") || name.startsWith("org/mariadb"));
         }
     }
 
