@@ -9,11 +9,9 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockBackendFactory;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.util.Optional;
-import java.util.ServiceLoader;
 
 /**
  * A deliberately broken backend that does not compare owner tokens. A release frees the lock also if another owner holds it, and a
@@ -40,14 +38,8 @@ public final class OwnerIgnoringBackend implements LockBackend {
      * @throws IllegalArgumentException if the URL is wrong, or its backend cannot revoke locks
      */
     static LockManager openManager(String url, ManagerOptions options) {
-        LockManager.open(url, options).close(); // reports a wrong URL with the usual message
         BackendUrl parsed = BackendUrl.parse(url);
-        LockBackend backend = ServiceLoader.load(LockBackendFactory.class).stream()
-                .map(ServiceLoader.Provider::get)
-                .filter(factory -> factory.schemes().contains(parsed.scheme()))
-                .findFirst()
-                .orElseThrow()
-                .open(parsed);
+        LockBackend backend = LockBackend.open(parsed);
         return LockManager.of(
                 of(backend)
                         .orElseThrow(() -> new IllegalArgumentException(

@@ -6,17 +6,11 @@ import io.polylock.LockManager;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockBackendFactory;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
-import java.util.ServiceConfigurationError;
-import java.util.ServiceLoader;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -31,28 +25,21 @@ final class TestedStore {
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    private static final int MOST_BROKEN = 16;
-
-    private static final String BUILT_IN_JDBC = "io.polylock.jdbc.JdbcLockBackendFactory";
-    private static final String OTHER_DATABASE =
-            "the built-in JDBC backend supports only PostgreSQL, by jdbc:postgresql://host/database; to test your own"
-                    + " backend for another database, name its jar with --classpath and use the scheme of its factory";
-
     private final String text;
     private final BackendUrl url;
-    private final LockBackendFactory factory;
+    private final ClassLoader loader;
     private final AdditionalClassPath additional;
     private final Optional<String> wrongPasswordUrl;
 
     private TestedStore(
             String text,
             BackendUrl url,
-            LockBackendFactory factory,
+            ClassLoader loader,
             AdditionalClassPath additional,
             Optional<String> wrongPasswordUrl) {
         this.text = text;
         this.url = url;
-        this.factory = factory;
+        this.loader = loader;
         this.additional = additional;
         this.wrongPasswordUrl = wrongPasswordUrl;
     }
@@ -68,57 +55,13 @@ final class TestedStore {
         BackendUrl url = BackendUrl.parse(text);
         try {
             LockManager.open(text).close(); // reports a wrong URL with the usual message
-            return new TestedStore(text, url, factory(url.scheme()), additional, Optional.empty());
+            return new TestedStore(text, url, Thread.currentThread().getContextClassLoader(), additional, Optional.empty());
         } catch (IllegalArgumentException wrong) {
-            if (isOtherDatabase(url)) {
-                throw new IllegalArgumentException(OTHER_DATABASE, wrong);
-            }
             throw new IllegalArgumentException(
                     SecretFilter.of(text, url).hide(String.valueOf(wrong.getMessage())), wrong);
         } catch (RuntimeException | LinkageError broken) {
             throw unusable(text, url, broken);
         }
-    }
-
-    /** True if a JDBC URL names another database than PostgreSQL and only the built-in backend could open it. */
-    private static boolean isOtherDatabase(BackendUrl url) {
-        return url.scheme().equals("jdbc")
-                && !url.rest().startsWith("postgresql:")
-                && factories(url.scheme()).stream()
-                        .allMatch(factory -> factory.getClass().getName().equals(BUILT_IN_JDBC));
-    }
-
-    private static LockBackendFactory factory(String scheme) {
-        return factories(scheme).stream()
-                .findFirst()
-                .orElseThrow(
-                        () -> new IllegalArgumentException("no backend on the class path opens " + scheme + " URLs"));
-    }
-
-    /**
-     * Skips factories that cannot be loaded. If the one for this URL is among them, the library has reported it before.
-     */
-    private static List<LockBackendFactory> factories(String scheme) {
-        List<LockBackendFactory> factories = new ArrayList<>();
-        for (ClassLoader loader :
-                List.of(Thread.currentThread().getContextClassLoader(), TestedStore.class.getClassLoader())) {
-            Iterator<LockBackendFactory> found =
-                    ServiceLoader.load(LockBackendFactory.class, loader).iterator();
-            for (int broken = 0; broken < MOST_BROKEN; ) {
-                try {
-                    if (!found.hasNext()) {
-                        break;
-                    }
-                    LockBackendFactory factory = found.next();
-                    if (factory.schemes().contains(scheme)) {
-                        factories.add(factory);
-                    }
-                } catch (ServiceConfigurationError | LinkageError e) {
-                    broken++;
-                }
-            }
-        }
-        return factories;
     }
 
     /** The URL as given; may contain a password. */
@@ -136,17 +79,24 @@ final class TestedStore {
     }
 
     LockBackend open() {
-        return factory.open(url);
+        return open(text);
     }
 
-    /** Opens another URL with the same backend. */
+    /** Opens a URL as the library does. Any thread finds the backends and drivers on the additional class path. */
     LockBackend open(String otherUrl) {
-        return factory.open(BackendUrl.parse(otherUrl));
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(loader);
+        try {
+            return LockBackend.open(BackendUrl.parse(otherUrl));
+        } finally {
+            thread.setContextClassLoader(before);
+        }
     }
 
     /** Returns the same store, on which the test kit may also log in by this URL with a wrong password. */
     TestedStore allowingFailedLogins(String otherUrl) {
-        return new TestedStore(text, url, factory, additional, Optional.of(otherUrl));
+        return new TestedStore(text, url, loader, additional, Optional.of(otherUrl));
     }
 
     /** Opens a client with a wrong password; empty unless {@link #allowingFailedLogins} was called. */

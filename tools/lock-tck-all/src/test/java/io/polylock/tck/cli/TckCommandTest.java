@@ -121,8 +121,7 @@ class TckCommandTest {
             redis://:hush@a redis://:hush@b        | Unmatched argument at index 1: 'redis:…'
             memory:x --slow redis://a/?pw=hush     | Invalid value for option '--slow': 'redis:…' is not a double
             redis://a:hush@b?x=y                   | unknown option 'x' in a redis URL
-            jdbc:mariadb://a:hush@b/hush           | the built-in JDBC backend supports only PostgreSQL
-            jdbc:oracle:thin:a/hush@b:1521:x       | the built-in JDBC backend supports only PostgreSQL
+            jdbc:oracle:thin:a/hush@b:1521:x       | no backend on the class path opens jdbc URLs; found: broken,
             jdbc:postgresql://a:hush@b/c           | no backend on the class path opens jdbc URLs; found: broken,
             """)
     void aWrongCallGetsOneSentenceAndAHint(String arguments, String sentence) {
@@ -146,6 +145,12 @@ class TckCommandTest {
         assertThat(output.err().lines()).hasSize(1);
         assertThat(output.out()).isEmpty();
         assertThat(output.exitCode()).isEqualTo(2);
+    }
+
+    @Test
+    void theSubprotocolSelectsTheBackend() throws InterruptedException {
+        assertThat(TestedStore.find("jdbc:wrong://host/shop", AdditionalClassPath.NONE).probe())
+                .isEqualTo(WrongLockBackend.class.getName());
     }
 
     private record Output(int exitCode, String out, String err) {}

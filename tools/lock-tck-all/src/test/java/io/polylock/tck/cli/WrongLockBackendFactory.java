@@ -12,20 +12,20 @@ import io.polylock.spi.LockClock;
 import java.util.Optional;
 import java.util.Set;
 
-/** Opens wrong backends by {@code careless:} and {@code nasty:}, and by {@code login:} one that misreports a wrong password. */
+/** Opens wrong backends by {@code careless:}, {@code jdbc:wrong:} and {@code nasty:}, and by {@code login:} one that misreports a wrong password. */
 public final class WrongLockBackendFactory implements LockBackendFactory {
 
     /** The message of the exceptions of a {@code nasty:} backend. */
     static final String NASTY = "<script>alert('x')</script> | `a` ``` [l](x) **b** &lt; \033[31m";
 
-    private final MemoryStore store = MemoryStore.on(LockClock.system());
+    private static final MemoryStore STORE = MemoryStore.on(LockClock.system());
 
     /** For {@link java.util.ServiceLoader}. */
     public WrongLockBackendFactory() {}
 
     @Override
     public Set<String> schemes() {
-        return Set.of("careless", "nasty", "broken", "login");
+        return Set.of("careless", "nasty", "broken", "login", "jdbc:wrong");
     }
 
     @Override
@@ -36,7 +36,7 @@ public final class WrongLockBackendFactory implements LockBackendFactory {
         if (url.scheme().equals("login") && !url.password().equals(Optional.of("hush"))) {
             throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
         }
-        MemoryLockBackend backend = MemoryLockBackend.of(store);
+        MemoryLockBackend backend = MemoryLockBackend.of(STORE);
         return new WrongLockBackend(
                 backend,
                 !url.scheme().equals("nasty")
