@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.logging.Level;
 import jdk.jfr.FlightRecorder;
 import jdk.jfr.Recording;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +120,14 @@ class PublicNamesTest {
         for (String scheme : schemes.split(" ", -1)) {
             LockBackend.open(BackendUrl.parse(scheme + ":" + url)).close();
         }
+    }
+
+    @Tag("mysql") // only that profile has the drivers
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mysql", "jdbc:mariadb", "jdbc:mariadb:sequential"})
+    void everyMySqlUrlIsUnderstoodWithAllItsOptions(String scheme) {
+        LockBackend.open(BackendUrl.parse(scheme + "://127.0.0.1:1/shop?" + JDBC + "&polylock.pollInterval=100"))
+                .close();
     }
 
     @Test
