@@ -12,7 +12,7 @@ public final class ForeignUrlHints {
 
     private static final Pattern TOPOLOGY = Pattern.compile("((?:redis|valkey)s?)-(cluster|sentinel)");
     private static final Pattern SOCKET = Pattern.compile("unix|(?:redis|valkey)[+-](?:socket|unix)");
-    private static final Pattern DATABASE = Pattern.compile("(?:postgres(?:ql)?|(mysql|mariadb))(?:\\+.*)?");
+    private static final Pattern SQL = Pattern.compile("(?:postgres(?:ql)?|(mysql|mariadb))(?:\\+.*)?");
 
     /** The schemes of the Redis backends: a name, an {@code s} for TLS, and a topology. */
     private static final Pattern REDIS = Pattern.compile("(redis|valkey|redisson|redlock)(s?)(\\+.*)?");
@@ -35,7 +35,7 @@ public final class ForeignUrlHints {
         if (SOCKET.matcher(scheme).matches()) {
             return Optional.of("for a unix socket pass a client with a socket factory to RedisLockBackend.of");
         }
-        Matcher database = DATABASE.matcher(scheme);
+        Matcher database = SQL.matcher(scheme);
         return database.matches()
                 ? Optional.of("write jdbc:" + Objects.requireNonNullElse(database.group(1), "postgresql")
                         + "://host:port/database?user=name&password=secret")

@@ -102,7 +102,8 @@ final class WorkerMain {
         try {
             locks.ping(CONNECT_TIME_LIMIT);
         } catch (LockBackendException e) {
-            out.println("the first connection failed: " + e.getMessage()); // a lasting failure also fails the first command
+            out.println(
+                    "the first connection failed: " + e.getMessage()); // a lasting failure also fails the first command
         }
     }
 

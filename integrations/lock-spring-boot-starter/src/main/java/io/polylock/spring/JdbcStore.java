@@ -32,7 +32,7 @@ final class JdbcStore {
             } catch (LockBackendException e) {
                 LOG.warn("Polylock could not create its table (" + e.getMessage()
                         + "): correct the cause and restart, or run io/polylock/jdbc/polylock.sql on PostgreSQL,"
- + " or io/polylock/jdbc/polylock-mysql.sql on MySQL and MariaDB");
+                        + " or io/polylock/jdbc/polylock-mysql.sql on MySQL and MariaDB");
             }
         }
     }

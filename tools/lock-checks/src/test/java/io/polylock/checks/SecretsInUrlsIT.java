@@ -89,9 +89,8 @@ class SecretsInUrlsIT {
     }
 
     private static Stream<DynamicTest> tests(Stream<String> schemes) {
-        return schemes
-                .map(scheme -> DynamicTest.dynamicTest(
-                        scheme, () -> assertThat(leaks(scheme)).isEmpty()));
+        return schemes.map(scheme ->
+                DynamicTest.dynamicTest(scheme, () -> assertThat(leaks(scheme)).isEmpty()));
     }
 
     /** The URLs whose messages show the secret, with these messages. */
@@ -156,7 +155,8 @@ class SecretsInUrlsIT {
      * connect to others.
      */
     private static boolean leadsToClosedPort(String url) {
-        if (url.startsWith("jdbc:mysql://" + CLOSED + "/shop?") || url.startsWith("jdbc:mariadb://" + CLOSED + "/shop?")) {
+        if (url.startsWith("jdbc:mysql://" + CLOSED + "/shop?")
+                || url.startsWith("jdbc:mariadb://" + CLOSED + "/shop?")) {
             return true;
         }
         BackendUrl read = BackendUrl.parse(url);

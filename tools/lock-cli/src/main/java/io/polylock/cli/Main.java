@@ -49,7 +49,8 @@ public final class Main implements Runnable {
         LockCommands.commandLine().getSubcommands().forEach(polylock::addSubcommand);
         return polylock.setColorScheme(Help.defaultColorScheme(ansi()))
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .setParameterExceptionHandler((e, args) -> new UsageErrorHandler().handleParseException(MissingDriver.explain(e), args))
+                .setParameterExceptionHandler(
+                        (e, args) -> new UsageErrorHandler().handleParseException(MissingDriver.explain(e), args))
                 .setExecutionExceptionHandler((e, line, parsed) -> {
                     line.getErr().println(e instanceof CommandFailure ? e.getMessage() : "polylock failed: " + e);
                     return CommandLine.ExitCode.SOFTWARE;

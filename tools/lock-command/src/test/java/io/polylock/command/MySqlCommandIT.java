@@ -22,17 +22,24 @@ class MySqlCommandIT {
     @Test
     void aDriverAndATableAreEnough() throws Exception {
         try (MySqlServer server = MySqlServer.start("--innodb-flush-log-at-trx-commit=1");
-                InstalledCommand command = new InstalledCommand(directory, server.urlWithPassword(MySqlServer.PASSWORD))) {
+                InstalledCommand command =
+                        new InstalledCommand(directory, server.urlWithPassword(MySqlServer.PASSWORD))) {
             Path drivers = directory.toRealPath().resolve("drivers");
-            Result noDriver = command.script("cp \"$polylock\" \"$polylock.jar\" . && \"$(pwd -P)/polylock\" run job true")
+            Result noDriver = command.script(
+                            "cp \"$polylock\" \"$polylock.jar\" . && \"$(pwd -P)/polylock\" run job true")
                     .result();
             assertThat(noDriver.code()).isEqualTo(ExitCodes.RUN_FAILED);
-            assertThat(noDriver.err()).hasLineCount(1).contains("put the jar of ", "into the directory " + drivers + ";");
+            assertThat(noDriver.err())
+                    .hasLineCount(1)
+                    .contains("put the jar of ", "into the directory " + drivers + ";");
 
             Files.copy(driverOf(server), Files.createDirectory(drivers).resolve("driver.jar"));
             Result noTable = command.script("./polylock run job true").result();
             assertThat(noTable.code()).isEqualTo(ExitCodes.RUN_FAILED);
-            assertThat(noTable.err()).startsWith("polylock: ").contains("has no table").doesNotContain(MySqlServer.PASSWORD);
+            assertThat(noTable.err())
+                    .startsWith("polylock: ")
+                    .contains("has no table")
+                    .doesNotContain(MySqlServer.PASSWORD);
 
             server.execute(noTable.err().split("\n", 2)[1].strip());
             Result used = command.script(

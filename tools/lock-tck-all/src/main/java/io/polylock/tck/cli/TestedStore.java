@@ -55,7 +55,8 @@ final class TestedStore {
         BackendUrl url = BackendUrl.parse(text);
         try {
             LockManager.open(text).close(); // reports a wrong URL with the usual message
-            return new TestedStore(text, url, Thread.currentThread().getContextClassLoader(), additional, Optional.empty());
+            return new TestedStore(
+                    text, url, Thread.currentThread().getContextClassLoader(), additional, Optional.empty());
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException(
                     SecretFilter.of(text, url).hide(String.valueOf(wrong.getMessage())), wrong);

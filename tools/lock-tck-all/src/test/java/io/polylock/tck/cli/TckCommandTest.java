@@ -149,7 +149,8 @@ class TckCommandTest {
 
     @Test
     void theSubprotocolSelectsTheBackend() throws InterruptedException {
-        assertThat(TestedStore.find("jdbc:wrong://host/shop", AdditionalClassPath.NONE).probe())
+        assertThat(TestedStore.find("jdbc:wrong://host/shop", AdditionalClassPath.NONE)
+                        .probe())
                 .isEqualTo(WrongLockBackend.class.getName());
     }
 
