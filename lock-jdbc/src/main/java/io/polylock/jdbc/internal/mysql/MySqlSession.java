@@ -20,8 +20,10 @@ public final class MySqlSession {
 
     /** Whether no transaction is open, and the driver knows the autocommit mode of the session. */
     public static boolean isIdle(Connection connection) throws SQLException {
-        OptionalInt status = ServerStatus.of(connection);
-        int flags = status.isPresent() ? status.getAsInt() : askServer(connection);
+        int flags = ServerStatus.of(connection).orElse(0);
+        if (flags == 0) { // Connector/J forgets the flags at a ping of the pool
+            flags = askServer(connection);
+        }
         return (flags & ServerStatus.IN_TRANSACTION) == 0
                 && ((flags & ServerStatus.AUTOCOMMIT) != 0 || !connection.getAutoCommit());
     }
@@ -40,17 +42,28 @@ public final class MySqlSession {
         }
     }
 
-    /** Costs two round trips. MySQL has no variable for an open transaction, but refuses SET TRANSACTION in one. */
+    /** Costs one round trip, or two if the flags are hidden. */
     private static int askServer(Connection connection) throws SQLException {
         int networkTimeout = connection.getNetworkTimeout();
         BorrowedConnection.limitWait(connection, Deadline.in(PROBE_TIME_LIMIT));
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("SET TRANSACTION READ WRITE");
-            try (ResultSet row = statement.executeQuery("SELECT @@autocommit")) {
-                int flags = row.next() && row.getBoolean(1) ? ServerStatus.AUTOCOMMIT : 0;
-                connection.setNetworkTimeout(Runnable::run, networkTimeout);
-                return flags;
-            }
+        boolean autocommit;
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT @@autocommit")) {
+            autocommit = row.next() && row.getBoolean(1);
+        }
+        OptionalInt status = ServerStatus.of(connection);
+        int flags = status.isPresent()
+                ? status.getAsInt()
+                : transactionFlag(connection) | (autocommit ? ServerStatus.AUTOCOMMIT : 0);
+        connection.setNetworkTimeout(Runnable::run, networkTimeout);
+        return flags;
+    }
+
+    /** MySQL has no variable for an open transaction, but refuses SET TRANSACTION in one. */
+    private static int transactionFlag(Connection connection) throws SQLException {
+        try {
+            execute(connection, "SET TRANSACTION READ WRITE");
+            return 0;
         } catch (SQLException e) {
             if (e.getErrorCode() == TRANSACTION_IN_PROGRESS) {
                 return ServerStatus.IN_TRANSACTION;

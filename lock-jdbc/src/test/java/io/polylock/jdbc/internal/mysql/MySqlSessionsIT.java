@@ -73,7 +73,13 @@ class MySqlSessionsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "&useAffectedRows=true", "&useServerPrepStmts=true"})
+    @ValueSource(
+            strings = {
+                "",
+                "&useAffectedRows=true",
+                "&useServerPrepStmts=false",
+                "&useServerPrepStmts=false&useAffectedRows=true"
+            })
     void allOperationsWorkWithAnOptionOfTheDriver(String options) {
         assertAllOperationsWork(DATABASE.backend(options));
     }
@@ -115,10 +121,23 @@ class MySqlSessionsIT {
         HikariDataSource pool = DATABASE.pool("", "DO 1");
         JdbcLockBackend backend = DATABASE.backend(driver.equals("hidden") ? hidingTheDriver(pool) : pool);
         Database.run(pool, command);
+        ping(pool);
 
         token(backend.tryAcquire(fresh("a").withAnswerWithin(Database.PATIENCE)));
 
         assertThat(DATABASE.number("SELECT COUNT(*) FROM polylock")).isEqualTo(1);
+    }
+
+    @Test
+    void aConnectionThatThePoolHasValidatedIsKept() throws SQLException {
+        HikariDataSource pool = DATABASE.pool("", "DO 1");
+        JdbcLockBackend backend = DATABASE.backend(pool);
+        String before = settings(pool);
+        ping(pool);
+
+        token(backend.tryAcquire(fresh("a")));
+
+        assertThat(settings(pool)).isEqualTo(before);
     }
 
     @Test
@@ -188,6 +207,12 @@ class MySqlSessionsIT {
                     + Database.row(
                             connection,
                             "SELECT CONNECTION_ID(), DATABASE(), @@sql_mode, @@time_zone, @@innodb_lock_wait_timeout");
+        }
+    }
+
+    private static void ping(DataSource pool) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            assertThat(connection.isValid(0)).isTrue();
         }
     }
 
