@@ -34,6 +34,9 @@ public final class OperationExecutor implements AutoCloseable {
     /** The maximum number of operations at a time for a data source that does not report its size. */
     private static final int MAXIMUM_CONCURRENT = 64;
 
+    /** The part of its time that an operation keeps for its statement. */
+    private static final int STATEMENT_PARTS = 8;
+
     private static final int BACKGROUND_THREADS = 2;
     private static final long BACKGROUND_CLOSE_MILLIS = 500;
 
@@ -94,9 +97,13 @@ public final class OperationExecutor implements AutoCloseable {
         return new StatementQueue<>(concurrent, queues, this::run, statement);
     }
 
-    /** Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. */
+    /**
+     * Runs an operation that acquires or inspects locks. Leaves some connections to renewals and releases. Gives up waiting for a
+     * connection a little before the deadline: under overload each statement would otherwise start too late, and lose its connection.
+     */
     public <T> T runOnUnreservedConnection(Deadline deadline, Operation<T> operation) {
-        acquire(() -> acquireLimiter.tryEnter(deadline));
+        acquire(() ->
+                acquireLimiter.tryEnter(deadline.minus(Duration.ofNanos(deadline.remainingNanos() / STATEMENT_PARTS))));
         try {
             return run(deadline, operation);
         } finally {
