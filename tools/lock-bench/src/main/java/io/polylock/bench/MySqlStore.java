@@ -12,6 +12,10 @@ final class MySqlStore {
             WHERE SCHEMA_NAME = DATABASE() AND DIGEST_TEXT NOT LIKE '%performance_schema%' AND DIGEST_TEXT NOT LIKE 'SET %autocommit%'
             """;
 
+    /** The options of both drivers that Polylock has by default. All candidates get them. */
+    private static final String FASTEST =
+            "useServerPrepStmts=true&cachePrepStmts=true&prepStmtCacheSqlLimit=4096&useLocalSessionState=true";
+
     private MySqlStore() {}
 
     /** Uses a running server. Its performance schema counts the statements. */
@@ -27,7 +31,7 @@ final class MySqlStore {
     }
 
     private static RunningStore open(String url, Runnable onClose) {
-        return new SqlStore(url + (url.contains("?") ? "&" : "?") + "useLocalSessionState=true", USAGE, onClose)
+        return new SqlStore(url + (url.contains("?") ? "&" : "?") + FASTEST, USAGE, onClose)
                 .withTables("io/polylock/bench/mysql.sql", "org/springframework/integration/jdbc/schema-mysql.sql");
     }
 }

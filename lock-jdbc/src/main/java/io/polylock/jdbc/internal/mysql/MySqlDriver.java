@@ -2,7 +2,6 @@
 package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.jdbc.internal.connection.DriverClasses;
-import java.util.Map;
 
 /** The two drivers. This module depends on neither, because of their licences, so it finds their classes by name. */
 enum MySqlDriver {
@@ -19,11 +18,6 @@ enum MySqlDriver {
 
     String className() {
         return className;
-    }
-
-    /** Options for the backend's own pool. Without the first, Connector/J asks the server before a write whether it is read-only. */
-    Map<String, String> defaults() {
-        return this == CONNECTOR_J ? Map.of("useLocalSessionState", "true", "enableQueryTimeouts", "false") : Map.of();
     }
 
     void requirePresent() {

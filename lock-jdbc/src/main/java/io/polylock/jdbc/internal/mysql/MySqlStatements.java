@@ -45,7 +45,7 @@ final class MySqlStatements {
      */
     static final String WRITABLE = "9223372036854775807 + (CONCAT(@@read_only) NOT IN ('0', 'OFF')) > 0";
 
-    private static final String NOW = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+    private static final String NOW = "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(6))";
     private static final String IDLE = "GREATEST(expires, token) < " + NOW + " - ?";
     private static final String ROW = "SELECT name, owner, label, token, GREATEST(expires, 0) - " + NOW + " FROM ";
 

@@ -32,6 +32,17 @@ public final class MySqlUrl implements DatabaseUrl {
 
     private static final int CONNECT_MILLIS = 2_000;
 
+    /**
+     * The server prepares the statements, because parsing one takes a third of its time. The cache is small, because the server limits the
+     * prepared statements of all clients together. Each driver ignores the options that only the other has.
+     */
+    private static final Map<String, String> DRIVER_DEFAULTS = Map.of(
+            "useServerPrepStmts", "true",
+            "cachePrepStmts", "true",
+            "prepStmtCacheSize", "16",
+            "prepStmtCacheSqlLimit", "4096",
+            "useLocalSessionState", "true");
+
     private final JdbcUrl url;
     private final DriverUrl driverUrl;
     private final MySqlDriver driver;
@@ -80,7 +91,7 @@ public final class MySqlUrl implements DatabaseUrl {
         Properties properties = new Properties();
         // a host that is off must leave a part of the 2 s of a request to the next one
         properties.putAll(timeouts(driverUrl.place().contains(",") ? CONNECT_MILLIS / 2 : CONNECT_MILLIS));
-        properties.putAll(driver.defaults());
+        properties.putAll(DRIVER_DEFAULTS);
         url.options().forEach((option, value) -> {
             if (JdbcUrl.isForDriver(option)) {
                 properties.put(option, value);
