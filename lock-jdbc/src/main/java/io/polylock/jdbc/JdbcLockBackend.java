@@ -56,6 +56,7 @@ public final class JdbcLockBackend implements LockBackend {
      *
      * @param dataSource usually a pool, which may have a single connection; stays open when the backend is closed
      * @param options the name of the table
+     * @throws IllegalArgumentException if it is a HikariCP pool whose URL balances the load between MySQL or MariaDB servers
      */
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
         Objects.requireNonNull(dataSource, "dataSource");
@@ -64,6 +65,15 @@ public final class JdbcLockBackend implements LockBackend {
         String type = dataSource.getClass().getSimpleName();
         String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
         ConnectionSource connections = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
+        if (connections
+                .pool()
+                .url()
+                .filter(url -> url.matches("(?s)jdbc:(mysql|mariadb):load-?balance:.*"))
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    "the data source balances the load between servers, but locks need a single writer;"
+                            + " use a URL that leads to one server");
+        }
         if (!connections.canListen()) {
             SafeLog.log(
                     Level.INFO,

@@ -29,7 +29,7 @@ public record UrlSyntax(
 
     private static final String HOST = "(?:\\[[0-9a-fA-F:.]+(?:%[0-9a-zA-Z._-]+)?]|[^\\[\\]:,/?@\\s]*)(?::[0-9]{0,5})?";
 
-    private static final Pattern URL = Pattern.compile("jdbc:(?<subprotocol>[a-z]+(?::[a-z]+(?=://))?):"
+    private static final Pattern URL = Pattern.compile("jdbc:(?<subprotocol>[a-z]+):"
             + "(?://(?:(?<login>[^/?]*)@)?(?<hosts>" + HOST + "(?:," + HOST + ")*)(?<database>/[^/?@]*)?"
             + "|(?<local>/?[^/?@:]*))"
             + "(?:\\?(?<options>.*))?");

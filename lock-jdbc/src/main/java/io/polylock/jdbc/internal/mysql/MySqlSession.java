@@ -21,7 +21,9 @@ public final class MySqlSession {
     /** Whether no transaction is open, and the driver knows the autocommit mode of the session. */
     public static boolean isIdle(Connection connection) throws SQLException {
         int flags = ServerStatus.of(connection).orElse(0);
-        if (flags == 0) { // Connector/J forgets the flags at a ping of the pool
+        // Connector/J forgets the flags at a ping of the pool, and MariaDB's driver assumes a transaction after each
+        // error
+        if (flags == 0 || (flags & ServerStatus.IN_TRANSACTION) != 0) {
             flags = askServer(connection);
         }
         return (flags & ServerStatus.IN_TRANSACTION) == 0

@@ -60,7 +60,7 @@ final class MySqlStatements {
      * Creates the statements of a table.
      *
      * @param table quoted, with its database
-     * @param writable {@link #WRITABLE}, or a condition that is always true
+     * @param writable for writes: {@link #WRITABLE}, or a condition that is always true
      */
     MySqlStatements(String table, String writable) {
         this.table = table;
@@ -142,7 +142,7 @@ final class MySqlStatements {
 
     /** Reads {@link LockRow}s, and waits for no other transaction. */
     BoundSql rows(Collection<String> names) {
-        return withNames(ROW + expand("$TABLE WHERE $WRITABLE AND name IN "), names, "");
+        return withNames(ROW + table + " WHERE " + WRITABLE + " AND name IN ", names, "");
     }
 
     /** Reads those {@link LockRow}s that no other transaction has locked. */
@@ -153,7 +153,7 @@ final class MySqlStatements {
     /** Reads the {@link LockRow}s of held locks after a name. */
     BoundSql heldRows(byte[] after, int limit) {
         return new BoundSql(
-                ROW + expand("$TABLE WHERE $WRITABLE AND name >= ? AND expires > $NOW ORDER BY name LIMIT ?"),
+                ROW + expand("$TABLE WHERE " + WRITABLE + " AND name >= ? AND expires > $NOW ORDER BY name LIMIT ?"),
                 List.of(successor(after), limit));
     }
 

@@ -24,9 +24,9 @@ public final class MySqlUrl implements DatabaseUrl {
     /** The name in messages for a server that may be either. */
     public static final String PRODUCTS = "MySQL or MariaDB";
 
-    /** Only {@code sequential} keeps all connections on one of several hosts. */
+    /** Without the modes for several hosts, such as {@code loadbalance}, which move connections away from a primary that works. */
     public static final UrlSyntax SYNTAX = new UrlSyntax(
-            List.of("mysql", "mariadb", "mariadb:sequential"),
+            List.of("mysql", "mariadb"),
             option -> option.matches("(?i)user|.*password[1-3]?"),
             deadline -> timeouts(Math.max(1_000, deadline.remainingMillis())));
 

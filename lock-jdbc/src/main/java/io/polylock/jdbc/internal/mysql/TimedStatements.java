@@ -80,8 +80,13 @@ final class TimedStatements {
             for (Object value : sql.values()) {
                 statement.setObject(++index, value);
             }
+            if (onServer.hasPassed()) { // preparing has taken the time, so a cancel request would arrive before the
+                // statement
+                throw errors.deadlinePassed();
+            }
+            Statement ofDriver = unwrap(statement);
             Deadline cancel = Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3));
-            Watchdog.Watch watch = watchdog.start(cancel, () -> Cancellation.start(statement::cancel));
+            Watchdog.Watch watch = watchdog.start(cancel, () -> Cancellation.start(ofDriver::cancel));
             try {
                 return execution.run(statement);
             } finally {
@@ -89,6 +94,15 @@ final class TimedStatements {
                     BorrowedConnection.abort(connection);
                 }
             }
+        }
+    }
+
+    /** Removes the wrappers of a pool and of Connector/J for several hosts. The second would cancel only after the execution. */
+    private static Statement unwrap(Statement statement) {
+        try {
+            return statement.unwrap(Statement.class).unwrap(Statement.class);
+        } catch (SQLException hidden) {
+            return statement;
         }
     }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Statements that wait for a row or for the table. */
 @Tag("mysql")
@@ -46,9 +46,13 @@ class LockedRowsIT {
     private final LockRequest lease = fresh("a");
 
     @ParameterizedTest
-    @ValueSource(strings = {LOCK_ROW, "LOCK TABLES polylock WRITE"})
-    void aStatementWhoseClientHasGivenUpIsNotAppliedLater(String blocker) throws SQLException {
-        HikariDataSource pool = DATABASE.pool("", "DO 1");
+    @CsvSource({LOCK_ROW + ", 1", "LOCK TABLES polylock WRITE, 1", LOCK_ROW + ", 2"})
+    void aStatementWhoseClientHasGivenUpIsNotAppliedLater(String blocker, int hosts) throws SQLException {
+        String address = "127.0.0.1:" + DATABASE.server().port();
+        HikariDataSource pool = DATABASE.closeLater(new HikariDataSource());
+        pool.setJdbcUrl(
+                DATABASE.server().url().replace(address, String.join(",", Collections.nCopies(hosts, address))));
+        pool.setMaximumPoolSize(1);
         JdbcLockBackend backend = DATABASE.backend(pool);
         token(backend.tryAcquire(lease));
         backend.release(lease);

@@ -152,10 +152,7 @@ class MySqlRefusalsIT {
 
     @Test
     void theSecondHostServesIfTheFirstIsDown() {
-        String url = DATABASE.server()
-                .url()
-                .replace("//", "//127.0.0.1:1,")
-                .replace("jdbc:mariadb:", "jdbc:mariadb:sequential:");
+        String url = DATABASE.server().url().replace("//", "//127.0.0.1:1,");
 
         token(DATABASE.open(url + "&failOverReadOnly=false")
                 .tryAcquire(fresh("a").withAnswerWithin(Database.PATIENCE)));

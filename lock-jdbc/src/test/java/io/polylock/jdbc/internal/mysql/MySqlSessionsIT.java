@@ -7,6 +7,7 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
@@ -129,13 +130,15 @@ class MySqlSessionsIT {
     }
 
     @Test
-    void aConnectionThatThePoolHasValidatedIsKept() throws SQLException {
+    void aConnectionIsKeptAfterAValidationAndAfterAnError() throws SQLException {
         HikariDataSource pool = DATABASE.pool("", "DO 1");
         JdbcLockBackend backend = DATABASE.backend(pool);
         String before = settings(pool);
         ping(pool);
 
         token(backend.tryAcquire(fresh("a")));
+        assertThatThrownBy(() -> Database.run(pool, "SELECT * FROM absent")).isInstanceOf(SQLException.class);
+        token(backend.tryAcquire(fresh("b")));
 
         assertThat(settings(pool)).isEqualTo(before);
     }

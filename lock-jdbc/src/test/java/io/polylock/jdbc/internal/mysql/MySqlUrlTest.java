@@ -3,8 +3,11 @@ package io.polylock.jdbc.internal.mysql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,7 +21,7 @@ class MySqlUrlTest {
                     """
             jdbc:mysql://me:hush@db/shop                        | add com.mysql:mysql-connector-j
             jdbc:mariadb://db:3306/shop?user=me&password=hu@sh  | add org.mariadb.jdbc:mariadb-java-client
-            jdbc:mariadb:sequential://a,b/shop?password=hush    | add org.mariadb.jdbc:mariadb-java-client
+            jdbc:mariadb://a,b/shop?password=hush               | add org.mariadb.jdbc:mariadb-java-client
             jdbc:mysql://me:hush@db                             | must name a database
             jdbc:mysql://me:12?hush=er@db/shop                  | must be jdbc:mysql://host:port/database
             jdbc:mysql://me:hush/er@db/shop                     | must be jdbc:mysql://host:port/database
@@ -35,5 +38,14 @@ class MySqlUrlTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(remedy)
                 .hasMessageNotContainingAny("hush", "hu@sh");
+    }
+
+    @Test
+    void aPoolThatBalancesTheLoadIsRefused() {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl("jdbc:mysql:loadbalance://a,b/shop");
+
+            assertThatThrownBy(() -> JdbcLockBackend.of(pool)).hasMessageContaining("single writer");
+        }
     }
 }
