@@ -18,7 +18,7 @@ public final class BorrowedConnection {
     private Optional<Settings> settings = Optional.empty();
     private Optional<ConnectionPermit> abandonedStatement = Optional.empty();
     private volatile boolean broken;
-    private boolean onReadOnlyServer;
+    private boolean outdated;
 
     /** Settings that {@link #prepare} changes. */
     private record Settings(boolean autoCommit, int networkTimeout) {}
@@ -63,14 +63,17 @@ public final class BorrowedConnection {
         return !broken;
     }
 
-    /** Lets {@link #giveBack} close the connection, because after a failover only a new one finds the new primary. */
-    public void markServerReadOnly() {
+    /**
+     * Lets {@link #giveBack} close the connection, and the own pool replace the others. Only a new connection finds the new primary after a
+     * failover, or gets rights that were granted meanwhile.
+     */
+    public void markOutdated() {
         markBroken();
-        onReadOnlyServer = true;
+        outdated = true;
     }
 
-    boolean isServerReadOnly() {
-        return onReadOnlyServer;
+    boolean isOutdated() {
+        return outdated;
     }
 
     /** Lets {@link #giveBack} close the connection. */

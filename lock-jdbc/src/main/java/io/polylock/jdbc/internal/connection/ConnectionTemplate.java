@@ -205,7 +205,7 @@ final class ConnectionTemplate {
             if (failure.outcome() == Outcome.UNKNOWN) {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
-            } else if (borrowed.isServerReadOnly()) {
+            } else if (borrowed.isOutdated()) {
                 source.pool().replaceConnections();
                 validateConnections();
             }

@@ -45,8 +45,8 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
             try {
                 return pending.operation().run(borrowed.connection(), pending.deadline());
             } catch (SQLException e) {
-                if (MySqlErrors.isReadOnly(e)) {
-                    borrowed.markServerReadOnly();
+                if (MySqlErrors.needsNewSession(e)) {
+                    borrowed.markOutdated();
                 }
                 if (!MySqlErrors.isConflict(e) || attempt == ATTEMPTS) {
                     throw e;

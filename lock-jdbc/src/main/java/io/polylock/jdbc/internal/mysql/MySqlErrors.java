@@ -67,8 +67,9 @@ public final class MySqlErrors {
         return CONFLICT.contains(number(failure));
     }
 
-    static boolean isReadOnly(Throwable failure) {
-        return READ_ONLY.contains(number(failure));
+    /** A session stays on its server, and keeps the rights on its database that it had at its start. */
+    static boolean needsNewSession(Throwable failure) {
+        return READ_ONLY.contains(number(failure)) || NO_RIGHT.contains(number(failure));
     }
 
     static boolean isTokenLimit(Throwable failure) {

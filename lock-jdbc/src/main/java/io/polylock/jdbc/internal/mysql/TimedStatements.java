@@ -80,8 +80,11 @@ final class TimedStatements {
             for (Object value : sql.values()) {
                 statement.setObject(++index, value);
             }
-            if (onServer.hasPassed()) { // preparing has taken the time, so a cancel request would arrive before the
-                // statement
+            if (onServer.hasPassed()) {
+                // A cancel request would arrive before the statement. And Connector/J hides a timeout while it
+                // prepares,
+                // so the reply to that may still come.
+                BorrowedConnection.abort(connection);
                 throw errors.deadlinePassed();
             }
             Statement ofDriver = unwrap(statement);

@@ -76,7 +76,7 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
         try {
             BorrowedConnection.limitWait(borrowed.connection(), pending.deadline());
             if (strategy == RetryStrategy.READ_WRITE && PostgresSession.isOnReadOnlyServer(borrowed.connection())) {
-                borrowed.markServerReadOnly();
+                borrowed.markOutdated();
                 return false;
             }
             return true;

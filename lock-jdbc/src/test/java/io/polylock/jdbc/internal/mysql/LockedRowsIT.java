@@ -70,6 +70,20 @@ class LockedRowsIT {
     }
 
     @Test
+    void aConnectionThatGotNoAnswerWhileItPreparedAStatementIsNotUsedAgain() throws SQLException {
+        HikariDataSource pool = DATABASE.pool("&useServerPrepStmts=true", "DO 1");
+        JdbcLockBackend backend = DATABASE.backend(pool);
+        DATABASE.server().pause();
+        try {
+            failure(() -> backend.tryAcquire(lease.withAnswerWithin(Duration.ofMillis(300))));
+        } finally {
+            DATABASE.server().resume();
+        }
+
+        token(backend.tryAcquire(lease.withAnswerWithin(Database.PATIENCE)));
+    }
+
+    @Test
     void theOwnPoolReportsALockedRowAsNotApplied() throws SQLException {
         JdbcLockBackend backend = DATABASE.backend("");
         token(backend.tryAcquire(lease));

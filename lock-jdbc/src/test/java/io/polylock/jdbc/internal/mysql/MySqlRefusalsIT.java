@@ -101,6 +101,20 @@ class MySqlRefusalsIT {
         assertThat(Internals.deleteIdleRows(backend, Duration.ZERO)).isEqualTo(1);
     }
 
+    /** A session keeps the rights on its database that it had at its start. */
+    @Test
+    void aRunningBackendGetsRightsThatWereGrantedAfterItHadConnected() {
+        DATABASE.execute(
+                "CREATE USER late@'127.0.0.1' IDENTIFIED BY 'hush'; GRANT SELECT ON polylock.* TO late@'127.0.0.1'");
+        JdbcLockBackend backend =
+                DATABASE.open(DATABASE.server().urlWithPassword("hush").replace("user=guarded", "user=late"));
+        assertFails(backend, Outcome.REFUSED, "does not grant");
+
+        DATABASE.execute("GRANT INSERT, UPDATE, DELETE ON polylock.* TO late@'127.0.0.1'");
+
+        token(backend.tryAcquire(fresh("a").withAnswerWithin(Database.PATIENCE)));
+    }
+
     @Test
     void aWrongPasswordIsRefusedByUrlAndThroughEachKindOfDataSource() {
         String url = DATABASE.server().urlWithPassword("hush");
