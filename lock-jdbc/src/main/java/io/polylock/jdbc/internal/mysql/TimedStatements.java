@@ -80,11 +80,10 @@ final class TimedStatements {
             for (Object value : sql.values()) {
                 statement.setObject(++index, value);
             }
-            if (onServer.hasPassed()) {
-                // A cancel request would arrive before the statement. And Connector/J hides a timeout while it
-                // prepares,
-                // so the reply to that may still come.
+            if (deadline.hasPassed()) { // Connector/J hides a timeout while it prepares, although it closes its socket
                 BorrowedConnection.abort(connection);
+            }
+            if (onServer.hasPassed()) { // a cancel request would arrive before the statement
                 throw errors.deadlinePassed();
             }
             Statement ofDriver = unwrap(statement);

@@ -76,6 +76,8 @@ class LockedRowsIT {
         DATABASE.server().pause();
         try {
             failure(() -> backend.tryAcquire(lease.withAnswerWithin(Duration.ofMillis(300))));
+
+            until(Database.PATIENCE, () -> pool.getHikariPoolMXBean().getTotalConnections() == 0);
         } finally {
             DATABASE.server().resume();
         }
