@@ -6,6 +6,7 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
@@ -24,6 +25,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
+import io.polylock.internal.support.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -69,20 +72,18 @@ class LockedRowsIT {
         Database.run(pool, "DO 1");
     }
 
+    /** Connector/J hides some timeouts while it prepares a statement. */
     @Test
-    void aConnectionThatGotNoAnswerWhileItPreparedAStatementIsNotUsedAgain() throws SQLException {
-        HikariDataSource pool = DATABASE.pool("&useServerPrepStmts=true", "DO 1");
-        JdbcLockBackend backend = DATABASE.backend(pool);
-        DATABASE.server().pause();
-        try {
-            failure(() -> backend.tryAcquire(lease.withAnswerWithin(Duration.ofMillis(300))));
+    void aTimeLimitThatEndsAtAnyMomentFailsNoLaterRequest() {
+        JdbcLockBackend backend = DATABASE.backend("&polylock.pool=2");
+        Random random = new Random(1);
 
-            until(Database.PATIENCE, () -> pool.getHikariPoolMXBean().getTotalConnections() == 0);
-        } finally {
-            DATABASE.server().resume();
+        for (Deadline end = Deadline.in(Duration.ofSeconds(8)); !end.hasPassed(); ) {
+            Duration limit = Duration.ofNanos(200_000 + random.nextInt(4_000_000));
+            Throwable unused = catchThrowable(() -> backend.tryAcquire(lease.withAnswerWithin(limit)));
+
+            token(backend.tryAcquire(lease.withAnswerWithin(Database.PATIENCE)));
         }
-
-        token(backend.tryAcquire(lease.withAnswerWithin(Database.PATIENCE)));
     }
 
     @Test
