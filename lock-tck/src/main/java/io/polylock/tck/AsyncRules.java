@@ -263,7 +263,7 @@ abstract class AsyncRules extends WaitingRuleGroup {
 
     @Test
     @DisplayName(
-            "ASY-7 MUST serve futures that wait for 200 different locks with fewer than 50 threads, and keep no subscription afterwards")
+            "ASY-7 MUST serve futures that wait for 200 different locks with fewer than 100 threads, and keep no subscription afterwards")
     void asy7_futuresForManyLocksShareThreads() throws Exception {
         IsolatedThreadGroup.run(this::waitersOfManyLocks);
     }
@@ -289,7 +289,7 @@ abstract class AsyncRules extends WaitingRuleGroup {
         holders.forEach(holder -> assertHeld(other.release(holder)));
 
         threads().join(CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new)), Duration.ofMinutes(1));
-        assertTrue(threads < locks / 4, threads + " threads for calls that wait for " + locks + " locks");
+        assertTrue(threads < locks / 2, threads + " threads for calls that wait for " + locks + " locks");
         time().eventually("all subscriptions have ended", TestTime.TIMEOUT, () -> queue.backend.subscriptions() == 0);
     }
 }

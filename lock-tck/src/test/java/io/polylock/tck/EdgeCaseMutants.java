@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** Backends and engines whose defect shows only with many locks, at certain times, or after certain failures. */
@@ -82,6 +84,31 @@ final class EdgeCaseMutants {
                                         return correct.epochMicros() * 1_000;
                                     }
                                 }))),
+                betweenEngineAndBackend(
+                        "F089b",
+                        "keeps a thread for each lock that was refused",
+                        "ASY-7",
+                        backend -> new DelegatingBackend(backend) {
+                            private final Map<LockName, Thread> waiting = new ConcurrentHashMap<>();
+
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                Acquisition answer = super.tryAcquire(request);
+                                if (answer instanceof Acquisition.Contended) {
+                                    waiting.computeIfAbsent(request.name(), name -> {
+                                        Thread thread =
+                                                new Thread(() -> LockSupport.parkNanos(TimeUnit.MINUTES.toNanos(1)));
+                                        thread.setDaemon(true);
+                                        thread.start();
+                                        return thread;
+                                    });
+                                } else {
+                                    Optional.ofNullable(waiting.remove(request.name()))
+                                            .ifPresent(Thread::interrupt);
+                                }
+                                return answer;
+                            }
+                        }),
                 betweenEngineAndBackend(
                         "F077",
                         "refuses more than 100 subscriptions",
