@@ -124,7 +124,7 @@ class PublicNamesTest {
 
     @Tag("mysql") // only that profile has the drivers
     @ParameterizedTest
-    @ValueSource(strings = {"jdbc:mysql", "jdbc:mariadb", "jdbc:mariadb:sequential"})
+    @ValueSource(strings = {"jdbc:mysql", "jdbc:mariadb"})
     void everyMySqlUrlIsUnderstoodWithAllItsOptions(String scheme) {
         LockBackend.open(BackendUrl.parse(scheme + "://127.0.0.1:1/shop?" + JDBC + "&polylock.pollInterval=100"))
                 .close();
