@@ -10,6 +10,7 @@ import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
+import io.polylock.spi.Inspection.Page;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -19,6 +20,8 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
@@ -66,7 +69,10 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return send(() -> store.records().acquire(request));
+        return send(() -> {
+            store.signals().asks(request.name().value(), this);
+            return store.records().acquire(request);
+        });
     }
 
     @Override

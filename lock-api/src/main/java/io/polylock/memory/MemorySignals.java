@@ -8,7 +8,10 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The subscribers for the releases of locks. Each release notifies one of them, in turn. Thread-safe. */
+/**
+ * The subscribers for the releases of locks. Each release notifies one of them, in turn. A subscriber that leaves before it has
+ * asked for the lock passes its signal on. Thread-safe.
+ */
 final class MemorySignals {
 
     private final Map<String, Deque<Subscriber>> subscribers = new HashMap<>();
@@ -17,6 +20,7 @@ final class MemorySignals {
     private static final class Subscriber {
         private final Object client;
         private final SignalListener listener;
+        private boolean signalPending;
 
         Subscriber(Object client, SignalListener listener) {
             this.client = client;
@@ -47,17 +51,36 @@ final class MemorySignals {
                     .orElseGet(queue::getFirst);
             queue.remove(next);
             queue.addLast(next);
+            next.signalPending = true;
         }
         next.listener.released();
     }
 
-    private synchronized void unsubscribe(String name, Subscriber subscriber) {
+    /** To be called before a client asks for a lock. */
+    synchronized void asks(String name, Object client) {
         Deque<Subscriber> queue = subscribers.get(name);
         if (queue != null) {
-            queue.remove(subscriber);
-            if (queue.isEmpty()) {
-                subscribers.remove(name);
-            }
+            queue.stream()
+                    .filter(subscriber -> subscriber.client == client)
+                    .forEach(subscriber -> subscriber.signalPending = false);
         }
+    }
+
+    private void unsubscribe(String name, Subscriber subscriber) {
+        if (remove(name, subscriber)) {
+            released(name, subscriber.client);
+        }
+    }
+
+    /** Returns whether the subscriber had a pending signal. */
+    private synchronized boolean remove(String name, Subscriber subscriber) {
+        Deque<Subscriber> queue = subscribers.get(name);
+        if (queue == null || !queue.remove(subscriber)) {
+            return false;
+        }
+        if (queue.isEmpty()) {
+            subscribers.remove(name);
+        }
+        return subscriber.signalPending;
     }
 }

@@ -3,18 +3,21 @@ package io.polylock.memory;
 
 import io.polylock.spi.LockClock;
 import java.time.Duration;
-import java.util.concurrent.locks.Condition;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 
-/** A pause that ends by a wake-up or by the {@link VirtualTime}. Thread-safe. */
+/**
+ * A pause that ends by a wake-up, by an interrupt or by the {@link VirtualTime}. It parks the thread itself, because a condition
+ * would clear the interrupt flag before the clock has seen it. Thread-safe.
+ */
 final class VirtualPause implements LockClock.Pause {
 
     private final VirtualTime virtualTime;
-    private final Condition wakeUp;
+    private Optional<Thread> waiting = Optional.empty();
     private boolean wokenUp;
 
     VirtualPause(VirtualTime virtualTime) {
         this.virtualTime = virtualTime;
-        this.wakeUp = virtualTime.lock().newCondition();
     }
 
     @Override
@@ -26,12 +29,13 @@ final class VirtualPause implements LockClock.Pause {
                 return;
             }
             VirtualTime.Event timeout = virtualTime.schedule(longest, this::wake);
-            virtualTime.pauseCaller(wakeUp);
+            waiting = Optional.of(Thread.currentThread());
             try {
                 while (!wokenUp) {
-                    wakeUp.await();
+                    park();
                 }
             } finally {
+                waiting = Optional.empty();
                 virtualTime.resume(Thread.currentThread());
                 virtualTime.cancel(timeout);
                 wokenUp = false;
@@ -41,12 +45,25 @@ final class VirtualPause implements LockClock.Pause {
         }
     }
 
+    private void park() throws InterruptedException {
+        virtualTime.pauseCaller();
+        virtualTime.lock().unlock();
+        if (!Thread.currentThread().isInterrupted()) {
+            LockSupport.park(this);
+        }
+        virtualTime.lock().lock();
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+    }
+
     @Override
     public void wake() {
         virtualTime.lock().lock();
         try {
             wokenUp = true;
-            virtualTime.signal(wakeUp);
+            waiting.ifPresent(virtualTime::resume);
+            waiting.ifPresent(LockSupport::unpark);
         } finally {
             virtualTime.lock().unlock();
         }

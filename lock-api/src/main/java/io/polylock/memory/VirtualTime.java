@@ -5,9 +5,9 @@ import io.polylock.internal.common.Checks;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.HashSet;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +31,7 @@ final class VirtualTime {
     private final Condition runningChanged = lock.newCondition();
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private final ThreadLocal<Boolean> isTracked = ThreadLocal.withInitial(() -> false);
-    private final Map<Thread, Condition> paused = new HashMap<>();
+    private final Set<Thread> paused = new HashSet<>();
     private long now;
     private long wallClockLeadMicros;
     private long lastSequence;
@@ -100,7 +100,7 @@ final class VirtualTime {
 
     private void awaitNoneRunning() {
         long remaining = REAL_TIME_LIMIT.toNanos();
-        while (running > 0) {
+        while (countRunning() > 0) {
             try {
                 remaining = runningChanged.awaitNanos(remaining);
             } catch (InterruptedException e) {
@@ -180,10 +180,9 @@ final class VirtualTime {
         }
     }
 
-    /** Marks the calling thread as paused until the condition is signalled. The caller must hold the lock. */
-    void pauseCaller(Condition wakeUp) {
-        if (isCallerTracked()) {
-            paused.put(Thread.currentThread(), wakeUp);
+    /** Marks the calling thread as paused. The caller must hold the lock. */
+    void pauseCaller() {
+        if (isCallerTracked() && paused.add(Thread.currentThread())) {
             running--;
             runningChanged.signalAll();
         }
@@ -191,19 +190,23 @@ final class VirtualTime {
 
     /** Marks a thread as running, before it gets a processor. The caller must hold the lock. */
     void resume(Thread thread) {
-        if (paused.remove(thread) != null) {
+        if (paused.remove(thread)) {
             running++;
         }
     }
 
-    /** Wakes up the thread that waits for a condition. The caller must hold the lock. */
-    void signal(Condition wakeUp) {
-        paused.entrySet().stream()
-                .filter(entry -> entry.getValue() == wakeUp)
-                .map(Map.Entry::getKey)
-                .findFirst()
-                .ifPresent(this::resume);
-        wakeUp.signalAll();
+    /**
+     * Returns the number of running threads, including those that were interrupted during a pause. Such a thread has its interrupt
+     * flag, or has cleared it for a moment because it waits for the lock.
+     */
+    private int countRunning() {
+        if (running == 0) {
+            paused.stream()
+                    .filter(thread -> thread.isInterrupted() || lock.hasQueuedThread(thread))
+                    .toList()
+                    .forEach(this::resume);
+        }
+        return running;
     }
 
     void interrupt(Thread thread) {

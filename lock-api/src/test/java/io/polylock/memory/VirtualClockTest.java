@@ -261,4 +261,25 @@ class VirtualClockTest {
             assertThat(result.get(10, TimeUnit.SECONDS)).isTrue();
         }
     }
+
+    @Test
+    void timeStandsStillUntilAThreadHasReactedToAPlainInterrupt() {
+        VirtualClock interrupting = new VirtualClock();
+        for (int round = 0; round < 500; round++) {
+            CompletableFuture<Thread> thread = new CompletableFuture<>();
+            CompletableFuture<Long> reaction = interrupting.fork(() -> {
+                thread.complete(Thread.currentThread());
+                assertThatThrownBy(() -> interrupting.pass(Duration.ofHours(1)))
+                        .isInstanceOf(InterruptedException.class);
+                return interrupting.nanoTime();
+            });
+            interrupting.advance(Duration.ZERO);
+            long before = interrupting.nanoTime();
+
+            thread.join().interrupt();
+            interrupting.advance(Duration.ofSeconds(1));
+
+            assertThat(reaction).isCompletedWithValue(before);
+        }
+    }
 }
