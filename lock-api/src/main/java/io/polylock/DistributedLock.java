@@ -2,6 +2,7 @@
 package io.polylock;
 
 import io.polylock.internal.Engine;
+import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.LockOptions.Renewal;
 import io.polylock.spi.LockName;
@@ -99,6 +100,23 @@ public final class DistributedLock {
     }
 
     /**
+     * Returns this lock with several permits: up to that many leases hold it at the same time, each with its own
+     * {@link Lease#permit()}. A lock with the same name and no permits uses permit 1, so it does not exclude the holders of the
+     * others. If clients use different numbers, the largest is the limit.
+     *
+     * @param permits the largest number of holders: 1 to 100; 1 is an exclusive lock
+     * @throws IllegalArgumentException if the number is out of range, or if it is above 1 and the name has more than 240 code
+     *     points
+     */
+    public DistributedLock withPermits(int permits) {
+        LockOptions changed = options.withPermits(permits);
+        if (!changed.isExclusive()) {
+            Checks.nameWithPermits(name.value());
+        }
+        return with(changed);
+    }
+
+    /**
      * Acquires the lock, and waits until it is free if necessary. If this method throws, the caller holds no lease.
      *
      * @param wait the longest time to wait: not negative; zero means one attempt
@@ -132,7 +150,7 @@ public final class DistributedLock {
     }
 
     /**
-     * Tries to acquire the lock with one request, without waiting until it is free. If this method throws, the caller
+     * Tries to acquire the lock without waiting until it is free: with one request, or with up to one for each permit. If this method throws, the caller
      * holds no lease.
      *
      * @return the lease; empty if another owner holds the lock
@@ -266,6 +284,40 @@ public final class DistributedLock {
      */
     public void extend(Lease lease) {
         engine.extend(lease, name, options);
+    }
+
+    /**
+     * Stands for election as the leader, and returns at once. A daemon thread of the manager repeats these steps:
+     *
+     * <ol>
+     *   <li>It waits for the lock.
+     *   <li>It runs the task. The task is interrupted when {@link Leadership#isLeader()} turns false, and must then return.
+     *   <li>It releases the lock after the task has ended, so a task resigns by returning.
+     *   <li>It pauses for one second, so that another candidate can lead.
+     * </ol>
+     *
+     * <p>Failures of the task and of the store are logged, and do not end the loop. A leader that was paused, or whose lock was
+     * revoked, can overlap with the next one; the fencing token of the lease numbers the terms. With {@link #withPermits}, that
+     * many candidates lead at the same time.
+     *
+     * @param task runs once in each term
+     * @return the candidate, which stands until it or the manager is closed
+     * @throws IllegalArgumentException if the lock has no renewal, or if its options contradict each other
+     * @throws IllegalStateException if the manager is closed
+     */
+    public Leadership lead(LockAction task) {
+        return new Leadership(engine.lead(name, options, task));
+    }
+
+    /**
+     * Stands for election like {@link #lead(LockAction)}, for code that only asks {@link Leadership#isLeader()}.
+     *
+     * @return the candidate, which stands until it or the manager is closed
+     * @throws IllegalArgumentException if the lock has no renewal, or if its options contradict each other
+     * @throws IllegalStateException if the manager is closed
+     */
+    public Leadership lead() {
+        return new Leadership(engine.lead(name, options));
     }
 
     /** Like {@link #acquire}, but a short wait does not shorten the time limit of the first request. */

@@ -25,7 +25,15 @@ public interface Lease extends AutoCloseable {
     String lockName();
 
     /**
-     * Returns the fencing token, which is larger than the tokens of all earlier leases on this lock. A resource that
+     * Returns the number of the permit, from 1 to that of {@link DistributedLock#withPermits}. No other holder of the lock has the
+     * same number, so it can select a partition or a connection.
+     */
+    default int permit() {
+        return 1;
+    }
+
+    /**
+     * Returns the fencing token, which is larger than the tokens of all earlier leases on this lock and {@link #permit}. A resource that
      * stores the largest token so far can refuse writes of a holder that has lost its lease. The token does not change
      * during the lease. Empty if the backend has no fencing tokens.
      */

@@ -195,8 +195,9 @@ public final class LockManager implements AutoCloseable {
      * Closes the manager and its backend. A second call does nothing.
      *
      * <ol>
+     *   <li>Each {@link Leadership} is closed, within one close grace.
      *   <li>New calls are refused, and waiting calls fail.
-     *   <li>Holders have the close grace to release their leases. An interrupt ends the grace early and stays set.
+     *   <li>Holders have the rest of the close grace to release their leases. An interrupt ends the grace early and stays set.
      *   <li>The remaining leases are lost with {@link LossCause#CLOSED}. The store keeps their locks until the TTL
      *       ends, so that running work stays protected.
      *   <li>Loss actions and listeners have one second each. Calls that still wait then are dropped.

@@ -15,6 +15,6 @@ public enum LossCause {
     UNREACHABLE,
     /** The maximum hold of {@link DistributedLock#withMaxHold} was over. */
     MAX_HOLD,
-    /** The manager was closed, and its close grace was over. */
+    /** The manager or the {@link Leadership} was closed, and its close grace was over. */
     CLOSED
 }

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The last {@code unlock()} throws {@link LeaseLostException} if the lock was lost, after it has ended the hold.
  *   <li>If a thread has lost the lock and acquires it again, {@code tryLock} returns false once and ends the hold, so
  *       that there is nothing left to unlock, and {@code lock} throws {@link LeaseLostException}.
+ *   <li>A thread that holds a lock gets {@link IllegalStateException} if it locks it again with another number of permits.
  *   <li>After the machine slept, both throw {@link LeaseLostException} until the store has renewed the lock.
  * </ul>
  */
@@ -93,10 +94,12 @@ public final class ThreadLocks {
     static final class Hold {
 
         private final LeaseHandle lease;
+        private final int permits;
         private int count = 1;
 
-        Hold(LeaseHandle lease) {
+        Hold(LeaseHandle lease, int permits) {
             this.lease = lease;
+            this.permits = permits;
         }
     }
 
@@ -130,7 +133,7 @@ public final class ThreadLocks {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted before the request for " + lock);
             }
-            Optional<Hold> hold = hold();
+            Optional<Hold> hold = holdToEnter();
             if (hold.isEmpty()) {
                 start(lock.acquire(LONGEST_WAIT));
             } else {
@@ -141,7 +144,7 @@ public final class ThreadLocks {
 
         @Override
         public boolean tryLock() {
-            return hold().map(this::enterAgain).orElseGet(() -> {
+            return holdToEnter().map(this::enterAgain).orElseGet(() -> {
                 Optional<Lease> lease = uninterruptibly(lock::tryAcquire);
                 lease.ifPresent(this::start);
                 return lease.isPresent();
@@ -153,7 +156,7 @@ public final class ThreadLocks {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted before the request for " + lock);
             }
-            Optional<Hold> hold = hold();
+            Optional<Hold> hold = holdToEnter();
             if (hold.isPresent()) {
                 return enterAgain(hold.get());
             }
@@ -192,6 +195,18 @@ public final class ThreadLocks {
             throw new UnsupportedOperationException("a distributed lock has no conditions");
         }
 
+        /** Refuses a hold with other permits, because one of several permits would pass for an exclusive lock. */
+        private Optional<Hold> holdToEnter() {
+            Optional<Hold> hold = hold();
+            if (hold.isPresent() && hold.get().permits != lock.options().permits()) {
+                throw new IllegalStateException("this thread holds " + lock + " with permits = " + hold.get().permits
+                        + ", and cannot lock it again with permits = "
+                        + lock.options().permits()
+                        + "; use the same number, or another name");
+            }
+            return hold;
+        }
+
         private Optional<Hold> hold() {
             return Optional.ofNullable(holds.get().get(lock.name()));
         }
@@ -199,7 +214,7 @@ public final class ThreadLocks {
         private void start(Lease lease) {
             LeaseHandle handle = (LeaseHandle) lease;
             handle.bindTo(Thread.currentThread());
-            holds.get().put(lock.name(), new Hold(handle));
+            holds.get().put(lock.name(), new Hold(handle, lock.options().permits()));
         }
 
         private void end() {

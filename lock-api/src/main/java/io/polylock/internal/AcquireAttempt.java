@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
 import io.polylock.internal.lease.UndoQueue;
@@ -45,48 +46,51 @@ final class AcquireAttempt {
     }
 
     /** @param timeLimit the time for the answer, which is shortened to the TTL if that is less */
-    AttemptResult send(LockName name, LockOptions options, Duration timeLimit, AttemptContext attemptContext)
+    AttemptResult send(Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext)
             throws InterruptedException {
+        LockName name = slot.lockName();
         if (Thread.interrupted()) {
             throw new InterruptedException("interrupted before the request for lock '" + name + "'");
         }
         Duration ttl = options.requestTtl();
         Duration requestTimeLimit = timeLimit.compareTo(ttl) < 0 ? timeLimit : ttl;
-        LockRequest request = new LockRequest(name, OwnerToken.random(), label, ttl, requestTimeLimit);
+        LockRequest request = new LockRequest(slot.storedName(), OwnerToken.random(), label, ttl, requestTimeLimit);
         Validity validity = Validity.startingNow(clock, ttl, engineSettings);
         Acquisition acquisition;
         try {
             acquisition = backend.tryAcquire(request);
         } catch (LockBackendException e) {
-            return failed(request, e);
+            return failed(slot, request, e);
         } catch (RuntimeException e) {
             return failed(
+                    slot,
                     request,
                     new LockBackendException(
                             Outcome.UNKNOWN, "the backend failed during the request for lock '" + name + "'", e));
         } catch (Error e) {
-            undoQueue.add(request);
+            undoQueue.add(slot, request);
             throw e;
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             if (Thread.currentThread().isInterrupted()) {
-                leaseFactory.releaseOrUndo(request);
+                leaseFactory.releaseOrUndo(slot, request);
                 throwIfInterrupted(name);
             }
-            Grant grant = new Grant(request, granted.fencingToken(), validity);
+            Grant grant = new Grant(slot, request, granted.fencingToken(), validity);
             return leaseFactory.create(grant, options, attemptContext, releaser);
         }
         throwIfInterrupted(name);
         return new AttemptResult.Contended(((Acquisition.Contended) acquisition).freeIn());
     }
 
-    private AttemptResult failed(LockRequest request, LockBackendException failure) throws InterruptedException {
+    private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)
+            throws InterruptedException {
         // A client that sends requests again may report the failure of the second one after the first one was granted.
         if (failure.outcome() == Outcome.UNKNOWN || releaser.mayResend()) {
-            undoQueue.add(request);
+            undoQueue.add(slot, request);
         }
         if (Thread.interrupted()) {
-            InterruptedException interrupted = interrupted(request.name());
+            InterruptedException interrupted = interrupted(slot.lockName());
             interrupted.addSuppressed(failure);
             throw interrupted;
         }

@@ -3,12 +3,12 @@ package io.polylock.internal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.LockException;
-import io.polylock.LockTimeoutException;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.WaitStep;
 import io.polylock.internal.queue.Waiter;
@@ -24,7 +24,7 @@ import java.util.Optional;
  * Waits for a lock on behalf of one call: asks the queue of the lock for the next step, carries it out and reports its
  * result, until the call has a lease or its time is over. Used by one thread at a time.
  */
-final class AcquireLoop {
+final class AcquireLoop implements AcquireSteps {
 
     private final LockBackend backend;
     private final LockClock clock;
@@ -36,7 +36,6 @@ final class AcquireLoop {
     private final QueueSubscriber queueSubscriber;
     private final Waiter waiter;
     private Duration pauseTime = Duration.ZERO;
-    private Duration leastFirstTimeLimit = Duration.ZERO;
     private boolean hasAsked;
     private boolean contendedPublished;
 
@@ -45,6 +44,7 @@ final class AcquireLoop {
             ManagerLifecycle managerLifecycle,
             WaitQueues waitQueues,
             AcquireAttempt acquireAttempt,
+            QueueSubscriber queueSubscriber,
             Waiter waiter) {
         this.backend = engineContext.backend();
         this.clock = engineContext.clock();
@@ -53,39 +53,17 @@ final class AcquireLoop {
         this.managerLifecycle = managerLifecycle;
         this.waitQueues = waitQueues;
         this.acquireAttempt = acquireAttempt;
-        this.queueSubscriber = new QueueSubscriber(engineContext, waitQueues);
+        this.queueSubscriber = queueSubscriber;
         this.waiter = waiter;
     }
 
-    /**
-     * Waits on the calling thread.
-     *
-     * @param pause pauses the thread; the wake-up of the waiter must end the pause
-     * @param leastFirstTimeLimit the time that the first request has even if the wait ends earlier
-     */
-    LeaseHandle acquire(LockClock.Pause pause, Duration leastFirstTimeLimit) throws InterruptedException {
-        this.leastFirstTimeLimit = leastFirstTimeLimit;
+    @Override
+    public void join() {
         waitQueues.join(waiter);
-        try {
-            Optional<LeaseHandle> lease = runUntilPause();
-            while (lease.isEmpty()) {
-                pause.await(pauseTime);
-                lease = runUntilPause();
-            }
-            return lease.get();
-        } catch (LockException e) {
-            publishEnd(e);
-            throw e;
-        } finally {
-            waitQueues.leave(waiter).ifPresent(LeaseHandle::releaseUnused);
-        }
     }
 
-    /**
-     * Carries out all steps that are due. If that yields no lease, the call continues after {@link #pauseTime} or a
-     * wake-up.
-     */
-    Optional<LeaseHandle> runUntilPause() throws InterruptedException {
+    @Override
+    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
         while (true) {
             managerLifecycle.requireOpen();
             if (Thread.interrupted()) {
@@ -98,7 +76,7 @@ final class AcquireLoop {
                     return lease;
                 }
             } else if (step instanceof WaitStep.Subscribe subscribe) {
-                queueSubscriber.subscribe(waiter.name(), subscribe.queueId());
+                queueSubscriber.subscribe(waiter.slot(), subscribe.queueId());
             } else if (step instanceof WaitStep.Inspect inspect) {
                 inspect(inspect.queueId());
             } else if (step instanceof WaitStep.Pause pause) {
@@ -116,18 +94,29 @@ final class AcquireLoop {
         }
     }
 
-    Duration pauseTime() {
+    @Override
+    public Duration pauseTime() {
         return pauseTime;
+    }
+
+    @Override
+    public Optional<RuntimeException> timeOut() {
+        return waitQueues.mayTimeOut(waiter) ? Optional.of(waitQueues.timeoutException(waiter)) : Optional.empty();
+    }
+
+    @Override
+    public Optional<LeaseHandle> leave() {
+        return waitQueues.leave(waiter);
     }
 
     private Optional<LeaseHandle> ask(AttemptContext attemptContext) throws InterruptedException {
         Duration timeLimit = timeLimit();
-        if (!hasAsked && timeLimit.compareTo(leastFirstTimeLimit) < 0) {
-            timeLimit = leastFirstTimeLimit;
+        if (!hasAsked && timeLimit.compareTo(waiter.leastFirstTimeLimit()) < 0) {
+            timeLimit = waiter.leastFirstTimeLimit();
         }
         hasAsked = true;
         long start = clock.nanoTime();
-        AttemptResult result = acquireAttempt.send(waiter.name(), waiter.options(), timeLimit, attemptContext);
+        AttemptResult result = acquireAttempt.send(waiter.slot(), waiter.options(), timeLimit, attemptContext);
         if (result instanceof AttemptResult.Failed failed) {
             reportFailure(failed.failure(), timeLimit, clock.nanoTime() - start);
             return Optional.empty();
@@ -141,8 +130,7 @@ final class AcquireLoop {
     }
 
     private void reportFailure(LockBackendException failure, Duration timeLimit, long tookNanos) {
-        boolean wasCutShort = timeLimit.compareTo(answerWithin) < 0 && tookNanos >= timeLimit.toNanos() / 2;
-        if (wasCutShort) {
+        if (TimeoutReason.wasCutShort(timeLimit, answerWithin, tookNanos)) {
             waitQueues.attemptCutShort(waiter, failure);
         } else {
             waitQueues.attemptEnded(waiter, new AttemptResult.Failed(failure));
@@ -156,16 +144,6 @@ final class AcquireLoop {
         if (!contendedPublished) {
             contendedPublished = true;
             eventPublisher.contended(waiter.name(), freeIn);
-        }
-    }
-
-    /** Publishes that the call ended without a lease. */
-    void publishEnd(Throwable reason) {
-        long waitedNanos = waiter.waitedNanos(clock.nanoTime());
-        if (reason instanceof LockTimeoutException) {
-            eventPublisher.timedOut(waiter.name(), waitedNanos);
-        } else if (reason instanceof LockBackendException failure) {
-            eventPublisher.failed(waiter.name(), failure.outcome(), waitedNanos);
         }
     }
 

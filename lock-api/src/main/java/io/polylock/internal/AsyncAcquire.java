@@ -5,21 +5,23 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.FutureCompleter;
+import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.queue.WaitQueues;
+import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.spi.LockClock;
-import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /**
- * Waits for a lock without blocking a thread: runs an {@link AcquireLoop} on a thread pool, and a timer in place of
+ * Waits for a lock without blocking a thread: runs its {@link AcquireSteps} on a thread pool, and a timer in place of
  * each pause. The wait also ends when the application completes the future itself, for example by {@code cancel}.
  * Thread-safe.
  */
@@ -36,9 +38,9 @@ final class AsyncAcquire {
     private final Executor requestPool;
     private final FutureCompleter futureCompleter;
     private final ManagerLifecycle managerLifecycle;
-    private final WaitQueues waitQueues;
+    private final EventPublisher eventPublisher;
     private final Waiter waiter;
-    private final AcquireLoop acquireLoop;
+    private final AcquireSteps steps;
     private final SingleAttempt singleAttempt;
     private final CompletableFuture<Lease> future = new CompletableFuture<>();
     private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
@@ -51,11 +53,10 @@ final class AsyncAcquire {
     AsyncAcquire(
             EngineContext engineContext,
             ManagerLifecycle managerLifecycle,
-            WaitQueues waitQueues,
-            AcquireAttempt acquireAttempt,
-            LockName name,
+            Slot slot,
             LockOptions options,
             Duration wait,
+            Function<Waiter, AcquireSteps> newSteps,
             SingleAttempt singleAttempt) {
         this.clock = engineContext.clock();
         this.answerWithin = engineContext.answerWithin();
@@ -63,15 +64,19 @@ final class AsyncAcquire {
         this.requestPool = engineContext.asyncRequestPool();
         this.futureCompleter = engineContext.futureCompleter();
         this.managerLifecycle = managerLifecycle;
-        this.waitQueues = waitQueues;
-        this.waiter = new Waiter(name, options, clock.nanoTime(), wait, this::wakeUp);
-        this.acquireLoop = new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter);
+        this.eventPublisher = engineContext.eventPublisher();
+        this.waiter = new Waiter(slot, options, clock.nanoTime(), wait, this::wakeUp);
+        this.steps = newSteps.apply(waiter);
         this.singleAttempt = singleAttempt;
     }
 
     /** The future of the application. Stages that are added before {@link #start} run on a thread of the manager. */
     CompletableFuture<Lease> future() {
         return future;
+    }
+
+    Waiter waiter() {
+        return waiter;
     }
 
     /** Starts the call, once. */
@@ -85,7 +90,7 @@ final class AsyncAcquire {
         if (waiter.triesOnce()) {
             timeout = workers.after(answerWithin, this::failIfUnsent);
         } else {
-            waitQueues.join(waiter);
+            steps.join();
             Duration remaining = Duration.ofNanos(waiter.remainingNanos(clock.nanoTime()));
             timeout = workers.after(remaining, this::timeOut);
         }
@@ -119,11 +124,11 @@ final class AsyncAcquire {
                 sendSingleAttempt();
                 return;
             }
-            Optional<LeaseHandle> lease = acquireLoop.runUntilPause();
+            Optional<LeaseHandle> lease = steps.runUntilPause();
             if (lease.isPresent()) {
                 succeed(lease.get());
             } else {
-                nextRun = workers.after(acquireLoop.pauseTime(), this::wakeUp);
+                nextRun = workers.after(steps.pauseTime(), this::wakeUp);
                 cancelTimersIfEnded();
             }
         } catch (InterruptedException managerClosed) {
@@ -150,7 +155,7 @@ final class AsyncAcquire {
                     "lock '" + waiter.name()
                             + "': the store did not answer the asynchronous calls before this one within "
                             + answerWithin);
-            acquireLoop.publishEnd(failure);
+            publishEnd(failure);
             fail(failure);
         }
     }
@@ -170,7 +175,7 @@ final class AsyncAcquire {
     private void fail(Throwable failure) {
         if (end()) {
             if (!waiter.triesOnce()) {
-                acquireLoop.publishEnd(failure);
+                publishEnd(failure);
             }
             futureCompleter.execute(() -> future.completeExceptionally(failure));
         }
@@ -180,13 +185,13 @@ final class AsyncAcquire {
         fail(ManagerLifecycle.closedException());
     }
 
-    /**
-     * Does nothing while an acquire request is in flight, because it ends at the same deadline and may still be
-     * granted.
-     */
+    private void publishEnd(Throwable reason) {
+        eventPublisher.callEnded(waiter.name(), reason, waiter.waitedNanos(clock.nanoTime()));
+    }
+
     private void timeOut() {
-        if (!ended.get() && waitQueues.mayTimeOut(waiter)) {
-            fail(waitQueues.timeoutException(waiter));
+        if (!ended.get()) {
+            steps.timeOut().ifPresent(this::fail);
         }
     }
 
@@ -196,7 +201,7 @@ final class AsyncAcquire {
             return false;
         }
         cancelTimersIfEnded();
-        waitQueues.leave(waiter).ifPresent(lease -> requestPool.execute(lease::releaseUnused));
+        steps.leave().ifPresent(lease -> requestPool.execute(lease::releaseUnused));
         managerLifecycle.callEnded(runningCall);
         return true;
     }

@@ -2,7 +2,9 @@
 package io.polylock.internal;
 
 import io.polylock.Lease;
+import io.polylock.LockAction;
 import io.polylock.LockEvent.WokenBy;
+import io.polylock.LockException;
 import io.polylock.LockHolder;
 import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
@@ -11,17 +13,26 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.leader.Candidate;
+import io.polylock.internal.leader.Candidates;
 import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.lease.LeaseExtender;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.permit.PermitContext;
+import io.polylock.internal.permit.Permits;
+import io.polylock.internal.permit.Slots;
+import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -57,8 +68,10 @@ public final class Engine {
     private final ManagerLifecycle managerLifecycle;
     private final WaitQueues waitQueues;
     private final AcquireAttempt acquireAttempt;
+    private final QueueSubscriber queueSubscriber;
+    private final Permits permits;
+    private final Candidates candidates;
     private final Duration answerWithin;
-    private final Duration closeGrace;
 
     public Engine(LockBackend backend, ManagerOptions options) {
         this(backend, options, EngineSettings.DEFAULTS);
@@ -70,16 +83,21 @@ public final class Engine {
         this.engineSettings = engineSettings;
         this.eventPublisher = EventPublisher.of(options.listeners(), clock);
         this.answerWithin = options.answerWithin();
-        this.closeGrace = options.closeGrace();
         this.engineContext = EngineContext.of(backend, clock, engineSettings, answerWithin, eventPublisher);
         this.managerLifecycle = new ManagerLifecycle(clock);
         this.waitQueues = new WaitQueues(clock, engineSettings);
         LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues);
         LeaseReleaser leaseReleaser = new LeaseReleaser(engineContext, managerLifecycle, waitQueues, leaseFactory);
         this.acquireAttempt = new AcquireAttempt(engineContext, leaseFactory, leaseReleaser, options.label());
+        this.queueSubscriber = new QueueSubscriber(engineContext, waitQueues);
+        Slots slots = new EngineSlots(
+                engineContext.forInnerWaits(), managerLifecycle, waitQueues, acquireAttempt, queueSubscriber);
+        this.permits = new Permits(new PermitContext(
+                slots, waitQueues, backend.feature(BatchRenewal.class), clock, eventPublisher, answerWithin));
+        this.candidates = new Candidates(clock, engineContext.workers(), options.closeGrace());
     }
 
-    /** Sends one acquire request. Returns empty if another owner holds the lock. */
+    /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         options.checkTogether(engineSettings);
         return askOnce(name, options, answerWithin) instanceof AttemptResult.Acquired acquired
@@ -111,16 +129,69 @@ public final class Engine {
             return acquireOrTimeOut(name, options, answerWithin);
         }
         LockClock.Pause pause = clock.newPause();
+        Waiter waiter = new Waiter(Slot.first(name), options, clock.nanoTime(), wait, pause::wake);
+        waiter.firstAttemptHas(leastFirstTimeLimit);
+        waiter.continuesAfter(timeOfEarlierLocks, answerWithin);
+        return await(waiter, pause, eventPublisher);
+    }
+
+    /**
+     * Runs the steps of a waiter on the calling thread.
+     *
+     * @param pause pauses the thread; the wake-up of the waiter must end the pause
+     * @param timeouts receives the event about a timeout
+     */
+    private LeaseHandle await(Waiter waiter, LockClock.Pause pause, EventPublisher timeouts)
+            throws InterruptedException {
+        AcquireSteps steps = newSteps(waiter);
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(pause::wake);
         managerLifecycle.callStarted(runningCall);
         try {
-            Waiter waiter = new Waiter(name, options, clock.nanoTime(), wait, pause::wake);
-            waiter.continuesAfter(timeOfEarlierLocks, answerWithin);
-            return new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, waiter)
-                    .acquire(pause, leastFirstTimeLimit);
+            steps.join();
+            Optional<LeaseHandle> lease = steps.runUntilPause();
+            while (lease.isEmpty()) {
+                pause.await(steps.pauseTime());
+                lease = steps.runUntilPause();
+            }
+            return lease.get();
+        } catch (LockException e) {
+            EventPublisher publisher = e instanceof LockTimeoutException ? timeouts : eventPublisher;
+            publisher.callEnded(waiter.name(), e, waiter.waitedNanos(clock.nanoTime()));
+            throw e;
         } finally {
-            managerLifecycle.callEnded(runningCall);
+            try {
+                steps.leave().ifPresent(LeaseHandle::releaseUnused);
+            } finally {
+                managerLifecycle.callEnded(runningCall);
+            }
         }
+    }
+
+    private AcquireSteps newSteps(Waiter waiter) {
+        return waiter.options().isExclusive()
+                ? new AcquireLoop(engineContext, managerLifecycle, waitQueues, acquireAttempt, queueSubscriber, waiter)
+                : permits.newCall(waiter);
+    }
+
+    /** Starts a candidate without a task. */
+    public Candidate lead(LockName name, LockOptions options) {
+        return lead(name, options, Candidate.idleTask(clock));
+    }
+
+    /** Starts a candidate. The timeouts of its waits are not published, because it is normal that another one leads. */
+    public Candidate lead(LockName name, LockOptions options, LockAction task) {
+        Objects.requireNonNull(task, "task");
+        options.checkTogether(engineSettings);
+        if (options.renewal() == LockOptions.Renewal.NONE) {
+            throw new IllegalArgumentException(
+                    "a leader needs renewal, but lock '" + name + "' has none; remove withoutRenewal()");
+        }
+        Candidate.Election election = wait -> {
+            LockClock.Pause pause = clock.newPause();
+            Waiter waiter = new Waiter(Slot.first(name), options, clock.nanoTime(), wait, pause::wake);
+            return await(waiter, pause, EventPublisher.NONE);
+        };
+        return candidates.start(name, election, task).orElseThrow(ManagerLifecycle::closedException);
     }
 
     /** Waits for the lock without blocking a thread. */
@@ -136,11 +207,10 @@ public final class Engine {
         return new AsyncAcquire(
                 engineContext,
                 managerLifecycle,
-                waitQueues,
-                acquireAttempt,
-                name,
+                Slot.first(name),
                 options,
                 wait,
+                this::newSteps,
                 timeLimit -> acquireOrTimeOut(name, options, timeLimit));
     }
 
@@ -234,13 +304,12 @@ public final class Engine {
     }
 
     private AttemptResult askOnce(LockName name, LockOptions options, Duration timeLimit) throws InterruptedException {
-        // Closing the manager need not end this call, because its only request has a time limit.
+        // Closing the manager need not end this call, because each of its requests has a time limit.
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
         managerLifecycle.callStarted(runningCall);
         try {
             long startNanos = clock.nanoTime();
-            AttemptContext attemptContext = new AttemptContext(startNanos, WokenBy.FIRST_ASK, HandoverSeries.NONE);
-            AttemptResult result = acquireAttempt.send(name, options, timeLimit, attemptContext);
+            AttemptResult result = attempt(name, options, timeLimit, Recipient.startedAt(startNanos));
             if (result instanceof AttemptResult.Failed failed) {
                 eventPublisher.failed(name, failed.failure().outcome(), clock.nanoTime() - startNanos);
                 throw failed.failure();
@@ -252,6 +321,15 @@ public final class Engine {
         } finally {
             managerLifecycle.callEnded(runningCall);
         }
+    }
+
+    private AttemptResult attempt(LockName name, LockOptions options, Duration timeLimit, Recipient recipient)
+            throws InterruptedException {
+        if (!options.isExclusive()) {
+            return permits.search(name, options, timeLimit, recipient);
+        }
+        AttemptContext attemptContext = new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE);
+        return acquireAttempt.send(Slot.first(name), options, timeLimit, attemptContext);
     }
 
     /** Renews a lease now and gives it other options. */
@@ -297,14 +375,16 @@ public final class Engine {
         return backend.feature(type).map(feature -> type.cast(CheckedFeatures.of(type, feature)));
     }
 
-    /** Waits for open leases and running calls, and then ends all threads and the backend. */
+    /** Stops the candidates, waits for open leases and running calls, and then ends all threads and the backend. */
     public void close() {
-        if (!managerLifecycle.startClosing()) {
-            return;
-        }
+        candidates.close(this::closeWithin);
+    }
+
+    private void closeWithin(Duration grace) {
+        managerLifecycle.startClosing();
         boolean interrupted = false;
         try {
-            managerLifecycle.awaitNoLeases(closeGrace);
+            managerLifecycle.awaitNoLeases(grace);
             managerLifecycle.awaitNoCalls(answerWithin);
         } catch (InterruptedException e) {
             interrupted = true;

@@ -69,4 +69,27 @@ public record EngineContext(
                 new FutureCompleter(completionPool),
                 answerWithin);
     }
+
+    /**
+     * The services for the waits behind permits. They publish no events, and have threads of their own, so that neither their polls
+     * nor the stages of the application delay the other.
+     */
+    EngineContext forInnerWaits() {
+        Executor requestPool = new ReliableExecutor(
+                workers.lane("permit", engineSettings.threads().asyncRequests()), leaseServices.sharedTimer());
+        return new EngineContext(
+                backend,
+                clock,
+                workers,
+                engineSettings,
+                EventPublisher.NONE,
+                undoQueue,
+                renewalScheduler,
+                leaseServices,
+                subscriptionPool,
+                requestPool,
+                asyncReleases,
+                new FutureCompleter(Runnable::run),
+                answerWithin);
+    }
 }

@@ -4,6 +4,7 @@ package io.polylock.internal;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.ActiveLease;
@@ -21,6 +22,7 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.OptionalLong;
 
 /** Creates leases from grants, and releases grants that cannot be used. Thread-safe. */
 final class LeaseFactory {
@@ -54,46 +56,56 @@ final class LeaseFactory {
      */
     AttemptResult create(
             Grant grant, LockOptions options, AttemptContext attemptContext, ActiveLease.Releaser releaser) {
+        Slot slot = grant.slot();
         LockRequest request = grant.request();
         ActiveLease lease = new ActiveLease(leaseServices, grant, options, attemptContext.handoverSeries(), releaser);
         Duration remaining = lease.remaining();
         if (remaining.isZero() || remaining.compareTo(options.minValidity()) < 0) {
-            releaseOrUndo(request);
+            releaseOrUndo(slot, request);
             return new AttemptResult.Failed(new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    "lock '" + request.name() + "' was granted too late: its remaining validity was only " + remaining
+                    "lock '" + slot.lockName() + "' was granted too late: its remaining validity was only " + remaining
                             + ", so it was released"));
         }
         if (!managerLifecycle.leaseStarted(lease)) {
-            releaseOrUndo(request);
+            releaseOrUndo(slot, request);
             throw ManagerLifecycle.closedException();
         }
         waitQueues.leaseStarted(lease);
         try {
             LeaseHandle handle = LeaseHandle.of(lease);
             // Published before the timers start, so that listeners do not get the event about a loss first.
-            long waitedNanos = clock.nanoTime() - attemptContext.waitStartNanos();
-            eventPublisher.acquired(
-                    request.name(), waitedNanos, attemptContext.wokenBy(), grant.fencingToken(), lease.id());
+            publishAcquired(lease, grant, attemptContext);
             lease.scheduleExpiry();
             if (options.renewal() == LockOptions.Renewal.AUTOMATIC) {
                 renewalScheduler.schedule(lease);
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
-            releaseOrUndo(request);
+            releaseOrUndo(slot, request);
             releaser.leaseEnded(lease);
             throw noTimer;
         }
     }
 
+    private void publishAcquired(ActiveLease lease, Grant grant, AttemptContext attemptContext) {
+        OptionalLong callStart = attemptContext.recipient().claim();
+        if (callStart.isEmpty()) {
+            lease.hideFromListeners();
+            return;
+        }
+        long waitedNanos = clock.nanoTime() - callStart.getAsLong();
+        eventPublisher.acquired(
+                grant.slot().lockName(), waitedNanos, attemptContext.wokenBy(), grant.fencingToken(), lease.id());
+    }
+
     /** Releases a lock that has no lease, and repeats the release in the background if it fails. */
-    void releaseOrUndo(LockRequest request) {
+    void releaseOrUndo(Slot slot, LockRequest request) {
         try {
             Uninterruptibles.call(() -> backend.release(request.withAnswerWithin(leaseServices.answerWithin())));
         } catch (RuntimeException | Error e) {
             SafeLog.log(Level.DEBUG, () -> "releasing lock '" + request.name() + "' failed; it is repeated", e);
-            undoQueue.add(request);
+            undoQueue.add(slot, request);
         }
     }
 }

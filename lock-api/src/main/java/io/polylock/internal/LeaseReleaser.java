@@ -85,7 +85,8 @@ final class LeaseReleaser implements ActiveLease.Releaser {
     /** A closed manager drops the release, and the TTL ends the lock. */
     @Override
     public void releaseLater(ActiveLease lease, Duration delay) {
-        workers.after(delay, () -> requestPool.execute(() -> leaseFactory.releaseOrUndo(lease.request())));
+        workers.after(
+                delay, () -> requestPool.execute(() -> leaseFactory.releaseOrUndo(lease.slot(), lease.request())));
     }
 
     @Override
@@ -111,14 +112,14 @@ final class LeaseReleaser implements ActiveLease.Releaser {
         } catch (RuntimeException | Error e) {
             waitQueues.cancelHandover(nextWaiter);
             if (mayHaveBeenApplied(e)) {
-                undoQueue.addHandover(lease.request(), request);
+                undoQueue.addHandover(lease.slot(), lease.request(), request);
             }
             throw e;
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             // Published before the event about the next lease, so that listeners get both in order.
             lease.publishReleased(ReleaseOutcome.RELEASED);
-            startNextLease(lease, nextWaiter, new Grant(request, granted.fencingToken(), validity));
+            startNextLease(lease, nextWaiter, new Grant(nextWaiter.slot(), request, granted.fencingToken(), validity));
             return Ownership.HELD;
         }
         waitQueues.cancelHandover(nextWaiter);
@@ -128,7 +129,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
 
     private void startNextLease(ActiveLease ended, Waiter nextWaiter, Grant grant) {
         AttemptContext attemptContext = new AttemptContext(
-                nextWaiter.startNanos(),
+                nextWaiter.recipient(),
                 WokenBy.HAND_OVER,
                 ended.handoverSeries().next(grant.validity().startNanos()));
         AttemptResult result;

@@ -78,18 +78,14 @@ final class ManagerLifecycle {
         return List.copyOf(leases);
     }
 
-    /** Refuses new calls and leases, and ends the running calls. Returns false if the manager was closing before. */
-    boolean startClosing() {
+    /** Refuses new calls and leases, and ends the running calls. */
+    void startClosing() {
         List<RunningCall> running;
         synchronized (this) {
-            if (closing) {
-                return false;
-            }
             closing = true;
             running = List.copyOf(calls);
         }
         running.forEach(call -> call.onClose.run());
-        return true;
     }
 
     /** Waits until every lease was released or garbage-collected. */

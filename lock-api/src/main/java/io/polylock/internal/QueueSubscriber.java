@@ -3,6 +3,7 @@ package io.polylock.internal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockName;
@@ -16,26 +17,28 @@ import java.util.Optional;
  */
 record QueueSubscriber(EngineContext engineContext, WaitQueues waitQueues) {
 
-    void subscribe(LockName name, long queueId) {
+    void subscribe(Slot slot, long queueId) {
+        LockName name = slot.storedName();
         Optional<ReleaseSignals> signals = engineContext.backend().feature(ReleaseSignals.class);
         if (signals.isEmpty()) {
             waitQueues.signalsUnavailable(name, queueId);
             return;
         }
         try {
-            engineContext.subscriptionPool().execute(() -> watch(signals.get(), name, queueId));
+            engineContext.subscriptionPool().execute(() -> watch(signals.get(), slot, queueId));
         } catch (RuntimeException | Error noThread) {
             failed(name, queueId, noThread);
         }
     }
 
-    private void watch(ReleaseSignals signals, LockName name, long queueId) {
+    private void watch(ReleaseSignals signals, Slot slot, long queueId) {
+        LockName name = slot.storedName();
         if (!waitQueues.exists(name, queueId)) {
             return;
         }
         try {
             QueueSignalListener listener =
-                    new QueueSignalListener(waitQueues, engineContext.eventPublisher(), name, queueId);
+                    new QueueSignalListener(waitQueues, engineContext.eventPublisher(), slot, queueId);
             waitQueues.subscribed(name, queueId, signals.watch(name, listener, engineContext.answerWithin()));
         } catch (RuntimeException | Error e) {
             failed(name, queueId, e);

@@ -8,6 +8,7 @@ import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
@@ -106,6 +107,7 @@ public final class EngineFixture implements AutoCloseable {
         return new ActiveLease(
                 engineContext.leaseServices(),
                 new Grant(
+                        Slot.first(new LockName(NAME)),
                         requestOfOtherClient(TTL),
                         OptionalLong.empty(),
                         Validity.startingNow(engineContext.clock(), TTL, EngineSettings.DEFAULTS)),

@@ -224,7 +224,7 @@ class HandOverTest {
         ActiveLease giver = giver();
         WaitQueues waitQueues = new WaitQueues(engineFixture.clock, EngineSettings.DEFAULTS);
         AtomicBoolean woken = new AtomicBoolean();
-        Waiter heir = new Waiter(giver.request().name(), LockOptions.DEFAULTS, 0, MINUTE, () -> woken.set(true));
+        Waiter heir = new Waiter(giver.slot(), LockOptions.DEFAULTS, 0, MINUTE, () -> woken.set(true));
         waitQueues.join(heir);
         assertThat(waitQueues.startHandover(giver)).contains(heir);
         assertThat(waitQueues.nextStep(heir)).isEqualTo(new WaitStep.Pause(MINUTE.toNanos()));
@@ -242,7 +242,7 @@ class HandOverTest {
         try {
             for (int round = 0; round < 5_000; round++) {
                 WaitQueues waitQueues = new WaitQueues(engineFixture.clock, EngineSettings.DEFAULTS);
-                Waiter heir = new Waiter(giver.request().name(), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
+                Waiter heir = new Waiter(giver.slot(), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
                 waitQueues.join(heir);
                 assertThat(waitQueues.startHandover(giver)).contains(heir);
                 Future<Boolean> given = other.submit(() -> {

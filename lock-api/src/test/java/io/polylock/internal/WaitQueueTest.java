@@ -12,6 +12,7 @@ import io.polylock.ManagerOptions;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.WaitQueues;
@@ -274,8 +275,10 @@ class WaitQueueTest {
     @Test
     void theNextWaiterSendsARequestAtOnceIfTheNewLeaseIsAlreadyLost() {
         WaitQueues waitQueues = new WaitQueues(engineFixture.clock, EngineSettings.DEFAULTS);
-        Waiter first = new Waiter(new LockName(EngineFixture.NAME), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
-        Waiter second = new Waiter(new LockName(EngineFixture.NAME), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
+        Waiter first =
+                new Waiter(Slot.first(new LockName(EngineFixture.NAME)), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
+        Waiter second =
+                new Waiter(Slot.first(new LockName(EngineFixture.NAME)), LockOptions.DEFAULTS, 0, MINUTE, () -> {});
         waitQueues.join(first);
         waitQueues.join(second);
         assertThat(waitQueues.nextStep(first)).isInstanceOf(WaitStep.Ask.class);
@@ -313,7 +316,8 @@ class WaitQueueTest {
         WaitQueues waitQueues = new WaitQueues(engineFixture.clock, EngineSettings.DEFAULTS);
         List<Waiter> all = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            all.add(new Waiter(new LockName(EngineFixture.NAME), LockOptions.DEFAULTS, 0, MINUTE, () -> {}));
+            all.add(new Waiter(
+                    Slot.first(new LockName(EngineFixture.NAME)), LockOptions.DEFAULTS, 0, MINUTE, () -> {}));
             waitQueues.join(all.get(i));
         }
         assertThat(waitQueues.size()).isEqualTo(1);

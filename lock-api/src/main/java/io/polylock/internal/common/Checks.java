@@ -14,6 +14,10 @@ public final class Checks {
     public static final Duration SMALLEST_RENEWED_TTL = Duration.ofMillis(300);
     public static final Duration LARGEST_TTL = Duration.ofDays(365);
     public static final int LONGEST_NAME = 255;
+    public static final int MOST_PERMITS = 100;
+
+    /** Leaves room for the end of a {@link Slot}'s name. */
+    private static final int LONGEST_NAME_WITH_PERMITS = 240;
 
     private Checks() {}
 
@@ -23,6 +27,21 @@ public final class Checks {
             throw new IllegalArgumentException("a lock name must not be blank but was '" + shown(name) + "'");
         }
         text("a lock name", name);
+    }
+
+    public static void permits(int permits) {
+        if (permits < 1 || permits > MOST_PERMITS) {
+            throw new IllegalArgumentException(
+                    "the number of permits must be 1 to " + MOST_PERMITS + " but was " + permits);
+        }
+    }
+
+    public static void nameWithPermits(String name) {
+        int length = name.codePointCount(0, name.length());
+        if (length > LONGEST_NAME_WITH_PERMITS) {
+            throw new IllegalArgumentException("the name of a lock with several permits must have at most "
+                    + LONGEST_NAME_WITH_PERMITS + " code points but has " + length + ": '" + shown(name) + "'");
+        }
     }
 
     public static void label(String label) {

@@ -62,7 +62,7 @@ public record EngineSettings(
      * The numbers of threads, which start when they are needed.
      *
      * @param callbacks for loss actions, and as many again to complete futures
-     * @param asyncRequests for the requests of asynchronous calls
+     * @param asyncRequests for the requests of asynchronous calls, and as many again for the queues of permits
      * @param singleRenewals for renewals of one lease, for each magnitude of their time limit
      * @param batchRenewals for renewals of several leases, for each magnitude of their time limit
      * @param subscriptions for subscriptions to release signals

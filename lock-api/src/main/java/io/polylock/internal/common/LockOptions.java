@@ -2,6 +2,7 @@
 package io.polylock.internal.common;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -10,7 +11,12 @@ import java.util.Optional;
  * application may set the values in any order.
  */
 public record LockOptions(
-        Duration ttl, Renewal renewal, Optional<Duration> maxHold, Duration minHold, Duration minValidity) {
+        Duration ttl,
+        Renewal renewal,
+        Optional<Duration> maxHold,
+        Duration minHold,
+        Duration minValidity,
+        int permits) {
 
     public enum Renewal {
         /** The manager renews the lease after each third of the TTL. */
@@ -19,11 +25,12 @@ public record LockOptions(
         NONE
     }
 
-    public static final LockOptions DEFAULTS =
-            new LockOptions(Duration.ofSeconds(30), Renewal.AUTOMATIC, Optional.empty(), Duration.ZERO, Duration.ZERO);
+    public static final LockOptions DEFAULTS = new LockOptions(
+            Duration.ofSeconds(30), Renewal.AUTOMATIC, Optional.empty(), Duration.ZERO, Duration.ZERO, 1);
 
     public LockOptions {
         Checks.ttl(ttl);
+        Checks.permits(permits);
         Objects.requireNonNull(renewal, "renewal");
         Checks.notNegative("minimum validity", minValidity);
         Checks.notNegative("minimum hold", minHold);
@@ -39,23 +46,36 @@ public record LockOptions(
     }
 
     public LockOptions withTtl(Duration newTtl) {
-        return new LockOptions(newTtl, renewal, maxHold, minHold, minValidity);
+        return new LockOptions(newTtl, renewal, maxHold, minHold, minValidity, permits);
     }
 
     public LockOptions withRenewal(Renewal newRenewal) {
-        return new LockOptions(ttl, newRenewal, maxHold, minHold, minValidity);
+        return new LockOptions(ttl, newRenewal, maxHold, minHold, minValidity, permits);
     }
 
     public LockOptions withMaxHold(Duration longest) {
-        return new LockOptions(ttl, renewal, Optional.of(longest), minHold, minValidity);
+        return new LockOptions(ttl, renewal, Optional.of(longest), minHold, minValidity, permits);
     }
 
     public LockOptions withMinValidity(Duration least) {
-        return new LockOptions(ttl, renewal, maxHold, minHold, least);
+        return new LockOptions(ttl, renewal, maxHold, minHold, least, permits);
     }
 
     public LockOptions withMinHold(Duration shortest) {
-        return new LockOptions(ttl, renewal, maxHold, shortest, minValidity);
+        return new LockOptions(ttl, renewal, maxHold, shortest, minValidity, permits);
+    }
+
+    public LockOptions withPermits(int count) {
+        return new LockOptions(ttl, renewal, maxHold, minHold, minValidity, count);
+    }
+
+    /** Returns the options as a key of a map. The generated {@code equals} would keep the class loader, as in {@code LockName}. */
+    public List<Object> asKey() {
+        return List.of(ttl, renewal, maxHold, minHold, minValidity, permits);
+    }
+
+    public boolean isExclusive() {
+        return permits == 1;
     }
 
     /** The TTL of requests. It covers the minimum hold, so that the lock is kept even if the process ends early. */

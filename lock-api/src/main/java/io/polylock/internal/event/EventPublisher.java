@@ -6,6 +6,7 @@ import io.polylock.LockEvent;
 import io.polylock.LockEvent.UndoStep;
 import io.polylock.LockEvent.WokenBy;
 import io.polylock.LockListener;
+import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.support.SafeLog;
@@ -25,6 +26,9 @@ import java.util.stream.IntStream;
  * Thread-safe.
  */
 public final class EventPublisher {
+
+    /** Publishes nothing. For inner steps of a call, which the application did not ask for. */
+    public static final EventPublisher NONE = new EventPublisher(List.of(), () -> {});
 
     private final List<ListenerDispatcher> dispatchers;
     private final Runnable closeThreads;
@@ -74,6 +78,15 @@ public final class EventPublisher {
         }
     }
 
+    /** Publishes that a call ended without a lease, if the reason is a timeout or a failure of the store. */
+    public void callEnded(LockName name, Throwable reason, long waitedNanos) {
+        if (reason instanceof LockTimeoutException) {
+            timedOut(name, waitedNanos);
+        } else if (reason instanceof LockBackendException failure) {
+            failed(name, failure.outcome(), waitedNanos);
+        }
+    }
+
     public void renewed(LockName name, long marginNanos, Duration ttl, long leaseId) {
         if (isObserved()) {
             Duration margin = Duration.ofNanos(marginNanos);
@@ -117,7 +130,7 @@ public final class EventPublisher {
     }
 
     private boolean isObserved() {
-        return !dispatchers.isEmpty() || JfrGate.isRecording();
+        return !dispatchers.isEmpty() || (JfrGate.isRecording() && this != NONE);
     }
 
     private <E extends LockEvent> void publish(BiConsumer<LockListener, E> method, E event) {

@@ -5,6 +5,7 @@ import io.polylock.Lease;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
@@ -50,6 +51,7 @@ public final class ActiveLease {
     private static final AtomicLong LAST_ID = new AtomicLong();
 
     private final long id = LAST_ID.incrementAndGet();
+    private final Slot slot;
     private final LockRequest request;
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
@@ -58,9 +60,9 @@ public final class ActiveLease {
     private final LeaseState leaseState;
     private final RequestPermit requestPermit;
     private final SharedTimer sharedTimer;
-    private final EventPublisher eventPublisher;
     private final UndoQueue undoQueue;
     private final Duration answerWithin;
+    private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
     private volatile boolean extensionSent;
     private volatile Optional<Thread> holdingThread = Optional.empty();
@@ -71,11 +73,12 @@ public final class ActiveLease {
             LockOptions options,
             HandoverSeries handoverSeries,
             Releaser releaser) {
+        this.slot = grant.slot();
         this.request = grant.request();
         this.fencingToken = grant.fencingToken();
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;
-        this.lossCallbacks = new LossCallbacks(leaseServices.callbackPool(), request.name());
+        this.lossCallbacks = new LossCallbacks(leaseServices.callbackPool(), slot.lockName());
         this.leaseState =
                 new LeaseState(new LeaseExpiry(leaseServices.clock(), grant.validity(), options), lossCallbacks);
         this.requestPermit = new RequestPermit(leaseServices.clock());
@@ -104,6 +107,15 @@ public final class ActiveLease {
     /** Identifies the lease in events. */
     public long id() {
         return id;
+    }
+
+    public Slot slot() {
+        return slot;
+    }
+
+    /** Publishes no events, because no call gets this lease. */
+    public void hideFromListeners() {
+        eventPublisher = EventPublisher.NONE;
     }
 
     public LockRequest request() {
@@ -141,6 +153,10 @@ public final class ActiveLease {
 
     long remainingNanos() {
         return leaseState.remainingNanos();
+    }
+
+    Duration remainingValidity() {
+        return leaseState.remainingValidity();
     }
 
     Optional<LossCause> lossCause() {
@@ -194,7 +210,7 @@ public final class ActiveLease {
         LeaseState.Renewal renewal = leaseState.renewed(validity);
         report(renewal.loss());
         if (renewal.phase() == Phase.HELD) {
-            eventPublisher.renewed(request.name(), renewal.marginNanos(), renewal.ttl(), id);
+            eventPublisher.renewed(slot.lockName(), renewal.marginNanos(), renewal.ttl(), id);
         } else if (renewal.phase() == Phase.LOST && !leaseState.mayStillBeUsed()) {
             releaseLostLock();
         }
@@ -205,7 +221,7 @@ public final class ActiveLease {
     private void releaseLostLock() {
         Duration minHold = leaseState.remainingMinHold();
         if (minHold.isZero()) {
-            undoQueue.add(request);
+            undoQueue.add(slot, request);
         } else {
             releaser.releaseLater(this, minHold);
         }
@@ -226,10 +242,10 @@ public final class ActiveLease {
         }
         LossCause cause = loss.get().cause();
         // The event comes first, because a closing manager ends the threads of its listeners after the last lease.
-        eventPublisher.lost(request.name(), cause, loss.get().heldNanos(), id);
+        eventPublisher.lost(slot.lockName(), cause, loss.get().heldNanos(), id);
         releaser.leaseEnded(this);
         loss.get().callbacks().run();
-        SafeLog.log(Level.WARNING, () -> "the lease on lock '" + request.name() + "' is lost: " + cause);
+        SafeLog.log(Level.WARNING, () -> "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
     }
 
     void onLost(Consumer<? super LossCause> action) {
@@ -271,7 +287,7 @@ public final class ActiveLease {
     /** Publishes the event about a release, once for each outcome. */
     public void publishReleased(ReleaseOutcome outcome) {
         if (leaseState.startPublishing(outcome)) {
-            eventPublisher.released(request.name(), outcome, leaseState.heldNanos(), id);
+            eventPublisher.released(slot.lockName(), outcome, leaseState.heldNanos(), id);
         }
     }
 
@@ -299,7 +315,7 @@ public final class ActiveLease {
             ReleaseOutcome outcome = releaseInBackground();
             SafeLog.logFailure(
                     Level.WARNING,
-                    () -> "releasing lock '" + request.name() + "' got no answer; it is repeated in the background",
+                    () -> "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
                     e);
             return outcome;
         }
@@ -325,7 +341,7 @@ public final class ActiveLease {
     private ReleaseOutcome releaseInBackground() {
         Optional<ReleaseOutcome> known = leaseState.releaseUnknown();
         if (known.isEmpty()) {
-            undoQueue.add(request);
+            undoQueue.add(slot, request);
         }
         return known.orElse(ReleaseOutcome.UNKNOWN);
     }

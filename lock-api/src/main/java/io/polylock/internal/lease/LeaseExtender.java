@@ -47,7 +47,7 @@ public record LeaseExtender(
                 .orElse(false)) {
             throw new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    "lock '" + lease.request().name()
+                    "lock '" + lease.slot().lockName()
                             + "' was not extended, because its last request has no answer yet");
         }
         try {

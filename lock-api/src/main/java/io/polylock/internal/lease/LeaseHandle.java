@@ -33,7 +33,12 @@ public final class LeaseHandle implements Lease {
 
     @Override
     public String lockName() {
-        return lease.request().name().value();
+        return lease.slot().lockName().value();
+    }
+
+    @Override
+    public int permit() {
+        return lease.slot().permit();
     }
 
     @Override
@@ -58,6 +63,16 @@ public final class LeaseHandle implements Lease {
 
     public Optional<LossCause> lossCause() {
         return lease.lossCause();
+    }
+
+    /** The time until a third of the TTL is left of the validity. Zero or less if that is over or the lease is not held. */
+    public Duration untilLastThird() {
+        return isHeld() ? lease.remainingValidity().minus(lease.ttl().dividedBy(3)) : Duration.ZERO;
+    }
+
+    /** Ends the lease and its renewals while its holder may still work. The store keeps the lock until the TTL ends. */
+    public void leaveToTtl() {
+        lease.lose(LossCause.CLOSED);
     }
 
     ActiveLease activeLease() {

@@ -76,6 +76,11 @@ final class LeaseState {
         return phase == Phase.HELD ? leaseExpiry.remaining() : Duration.ZERO;
     }
 
+    /** The time for which the store certainly keeps the lock, which may be beyond the maximum hold. */
+    synchronized Duration remainingValidity() {
+        return Duration.ofNanos(leaseExpiry.remainingValidityNanos());
+    }
+
     /** The time until the holder must stop, by the monotonic clock alone. */
     synchronized long remainingNanos() {
         return leaseExpiry.remainingMonotonicNanos();

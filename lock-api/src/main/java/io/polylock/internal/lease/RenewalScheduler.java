@@ -185,7 +185,7 @@ public final class RenewalScheduler {
             if (lease.isAbandoned()) {
                 SafeLog.log(
                         Level.WARNING,
-                        () -> "the lease on lock '" + lease.request().name() + "' is not renewed any more, because the"
+                        () -> "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
                                 + " application has no reference to it; close every lease, and unlock a Lock"
                                 + " before its thread ends");
             } else if (timeLimit > 0) {
@@ -219,7 +219,7 @@ public final class RenewalScheduler {
         String others = leases.size() == 1 ? "" : " and " + (leases.size() - 1) + " others";
         SafeLog.logFailure(
                 Level.WARNING,
-                () -> "renewing lock '" + leases.get(0).request().name() + "'" + others + " failed; it is repeated",
+                () -> "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
                 failure);
     }
 

@@ -3,6 +3,7 @@ package io.polylock.internal.lease;
 
 import io.polylock.LockEvent.UndoStep;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockBackend;
@@ -52,16 +53,16 @@ public final class UndoQueue {
     }
 
     /** Starts to undo a request, unless its undo is running already. */
-    public void add(LockRequest request) {
-        start(new Entry(request.withAnswerWithin(answerWithin), Optional.empty(), clock.nanoTime()));
+    public void add(Slot slot, LockRequest request) {
+        start(new Entry(slot, request.withAnswerWithin(answerWithin), Optional.empty(), clock.nanoTime()));
     }
 
     /**
      * Starts to undo a hand-over. The token of the next owner is released only after a release of the giver was
      * answered or its TTL has ended, because until then the hand-over may still arrive.
      */
-    public void addHandover(LockRequest giver, LockRequest nextOwner) {
-        start(new Entry(giver.withAnswerWithin(answerWithin), Optional.of(nextOwner), clock.nanoTime()));
+    public void addHandover(Slot slot, LockRequest giver, LockRequest nextOwner) {
+        start(new Entry(slot, giver.withAnswerWithin(answerWithin), Optional.of(nextOwner), clock.nanoTime()));
     }
 
     private void start(Entry entry) {
@@ -77,14 +78,14 @@ public final class UndoQueue {
             }
         }
         if (full) {
-            eventPublisher.undo(request.name(), UndoStep.GIVEN_UP);
+            eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP);
             SafeLog.log(
                     Level.WARNING,
                     () -> engineSettings.undo().capacity() + " undos are running already; lock '" + request.name()
                             + "' may stay locked until its TTL of " + request.ttl() + " ends");
             return;
         }
-        eventPublisher.undo(request.name(), UndoStep.STARTED);
+        eventPublisher.undo(entry.slot.lockName(), UndoStep.STARTED);
         execute(entry);
     }
 
@@ -96,7 +97,7 @@ public final class UndoQueue {
             running = List.copyOf(entries.values());
             entries.clear();
         }
-        running.forEach(entry -> eventPublisher.undo(entry.request.name(), UndoStep.GIVEN_UP));
+        running.forEach(entry -> eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP));
     }
 
     private void execute(Entry entry) {
@@ -127,7 +128,7 @@ public final class UndoQueue {
             retryOrGiveUp(entry);
             return;
         }
-        entry.takeNextOwner().ifPresent(this::add);
+        entry.takeNextOwner().ifPresent(next -> add(entry.slot, next));
         if (entry.isSecondAnswer(start, answerWithin.toNanos())) {
             end(entry, UndoStep.DONE);
         } else {
@@ -141,7 +142,7 @@ public final class UndoQueue {
         if (clock.nanoTime() - entry.startNanos < giveUpNanos) {
             executeLater(entry, entry.nextBackoff(engineSettings));
         } else {
-            entry.takeNextOwner().ifPresent(this::add);
+            entry.takeNextOwner().ifPresent(next -> add(entry.slot, next));
             end(entry, UndoStep.GIVEN_UP);
         }
     }
@@ -152,13 +153,14 @@ public final class UndoQueue {
             wasRunning = entries.remove(entry.request.owner(), entry);
         }
         if (wasRunning) {
-            eventPublisher.undo(entry.request.name(), step);
+            eventPublisher.undo(entry.slot.lockName(), step);
         }
     }
 
     /** The undo of one request. Used by one thread at a time. */
     private static final class Entry {
 
+        private final Slot slot;
         private final LockRequest request;
         private final long startNanos;
         private Optional<LockRequest> nextOwner;
@@ -166,7 +168,8 @@ public final class UndoQueue {
         private long firstSentNanos;
         private Duration backoff = Duration.ZERO;
 
-        Entry(LockRequest request, Optional<LockRequest> nextOwner, long startNanos) {
+        Entry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, long startNanos) {
+            this.slot = slot;
             this.request = request;
             this.nextOwner = nextOwner;
             this.startNanos = startNanos;

@@ -7,8 +7,8 @@ import io.polylock.internal.lease.HandoverSeries;
 /**
  * The circumstances of one acquire request.
  *
- * @param waitStartNanos the start of the call on the monotonic clock
+ * @param recipient the call that gets the grant
  * @param wokenBy the reason why the request is sent now
  * @param handoverSeries the series of hand-overs that the new lease would continue
  */
-public record AttemptContext(long waitStartNanos, WokenBy wokenBy, HandoverSeries handoverSeries) {}
+public record AttemptContext(Recipient recipient, WokenBy wokenBy, HandoverSeries handoverSeries) {}

@@ -80,10 +80,10 @@ final class HeadSchedule {
     }
 
     /** Starts a request. */
-    AttemptContext startRequest(long waitStartNanos, long now) {
+    AttemptContext startRequest(Recipient recipient, long now) {
         requestStart = now;
         answerOutdated = false;
-        return new AttemptContext(waitStartNanos, reason, handoverSeries);
+        return new AttemptContext(recipient, reason, handoverSeries);
     }
 
     /** Starts a subscription if one is needed. Returns false if not. */

@@ -10,10 +10,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Collects what is known about the holder of a lock, for the exception of a waiter that times out. {@link WaitQueues}
+ * Collects what is known about the holder of a lock, for the exception of a waiter that times out. Its owner
  * guards it.
  */
-final class TimeoutReason {
+public final class TimeoutReason {
 
     private boolean seenHeld;
     private Optional<Duration> freeIn = Optional.empty();
@@ -22,19 +22,24 @@ final class TimeoutReason {
     private Optional<LockBackendException> failure = Optional.empty();
     private boolean failureCutShort;
 
-    void contended(Optional<Duration> holderTtl) {
+    /** Returns whether a failed request had less time than usual and used it up. */
+    public static boolean wasCutShort(Duration timeLimit, Duration usualTimeLimit, long tookNanos) {
+        return timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
+    }
+
+    public void contended(Optional<Duration> holderTtl) {
         seenHeld = true;
         freeIn = holderTtl;
         failure = Optional.empty();
     }
 
-    void failed(LockBackendException problem) {
+    public void failed(LockBackendException problem) {
         failure = Optional.of(problem);
         failureCutShort = false;
     }
 
     /** A request failed that had less time than usual, because its wait ended. That says little about the store. */
-    void failedCutShort(LockBackendException problem) {
+    public void failedCutShort(LockBackendException problem) {
         if (failure.isEmpty() || failureCutShort) {
             failure = Optional.of(problem);
             failureCutShort = true;
@@ -67,8 +72,8 @@ final class TimeoutReason {
     }
 
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
-    RuntimeException exception(Waiter waiter, Duration waited) {
-        LockName name = waiter.name();
+    public RuntimeException exception(Waiter waiter, Duration waited) {
+        LockName name = waiter.slot().lockName();
         boolean storeAnswered = seenHeld || waiter.startedLate();
         if (!storeAnswered && failure.isPresent() && failureCutShort) {
             return new LockBackendException(

@@ -67,7 +67,7 @@ final class WaitQueue {
         if (isDue && (remaining > 0 || !waiter.hasAsked)) {
             waiter.hasAsked = true;
             asking = Optional.of(waiter);
-            return new WaitStep.Ask(headSchedule.startRequest(waiter.startNanos(), now));
+            return new WaitStep.Ask(headSchedule.startRequest(waiter.recipient(), now));
         }
         if (remaining <= 0) {
             return new WaitStep.TimeOut();
@@ -104,16 +104,22 @@ final class WaitQueue {
         return timeoutReason.startInspection() ? new WaitStep.Inspect(id) : nextStep(waiter, now);
     }
 
-    void contended(Optional<Duration> holderTtl, long now) {
-        asking = Optional.empty();
-        headSchedule.contended(holderTtl, now);
-        timeoutReason.contended(holderTtl);
+    /** Makes a request due now if the lock may be free without a signal. */
+    void askUnlessSignalled(long now) {
+        if (headSchedule.awaitsOtherManager() || (headSchedule.isHeldByOtherManager() && !headSchedule.hasSignals())) {
+            headSchedule.requestNow(now);
+        }
     }
 
-    void failed(LockBackendException failure, long now) {
+    void notGranted(AttemptResult result, long now) {
         asking = Optional.empty();
-        headSchedule.failed(now);
-        timeoutReason.failed(failure);
+        if (result instanceof AttemptResult.Contended contended) {
+            headSchedule.contended(contended.freeIn(), now);
+            timeoutReason.contended(contended.freeIn());
+        } else if (result instanceof AttemptResult.Failed failed) {
+            headSchedule.failed(now);
+            timeoutReason.failed(failed.failure());
+        }
     }
 
     void failedCutShort(LockBackendException failure, long now) {

@@ -52,13 +52,16 @@ public final class WaitQueues {
     /** Adds a waiter to the queue of its lock, unless it has given up already. */
     public synchronized void join(Waiter waiter) {
         if (waiter.state != State.LEFT) {
-            queues.computeIfAbsent(waiter.name(), this::newQueue).add(waiter);
+            queues.computeIfAbsent(waiter.name(), absent -> newQueue(waiter)).add(waiter);
         }
     }
 
-    private WaitQueue newQueue(LockName name) {
+    private WaitQueue newQueue(Waiter first) {
         WaitQueue queue = new WaitQueue(++lastQueueId, engineSettings, now());
-        markHeldByThisManager(name, queue);
+        if (!ownLeases.containsKey(first.name())) {
+            first.lastResult.ifPresent(result -> queue.notGranted(result, now()));
+        }
+        markHeldByThisManager(first.name(), queue);
         return queue;
     }
 
@@ -88,10 +91,8 @@ public final class WaitQueues {
     public void attemptEnded(Waiter waiter, AttemptResult result) {
         if (result instanceof AttemptResult.Acquired) {
             leaveWithLease(waiter);
-        } else if (result instanceof AttemptResult.Contended contended) {
-            updateIfAsking(waiter, queue -> queue.contended(contended.freeIn(), now()));
-        } else if (result instanceof AttemptResult.Failed failed) {
-            updateIfAsking(waiter, queue -> queue.failed(failed.failure(), now()));
+        } else {
+            updateIfAsking(waiter, queue -> queue.notGranted(result, now()));
         }
     }
 
@@ -184,6 +185,21 @@ public final class WaitQueues {
         waiter.wakeUp(); // Earlier wake-ups had no effect, because the hand-over was pending.
     }
 
+    public synchronized boolean isHeldByThisManager(LockName name) {
+        return ownLeases.containsKey(name);
+    }
+
+    /** Lets the queue of a waiter ask at once if its lock may be free without a signal. */
+    public void askUnlessSignalled(Waiter waiter) {
+        Optional<Waiter> first;
+        synchronized (this) {
+            Optional<WaitQueue> queue = queueOf(waiter);
+            queue.ifPresent(waiting -> waiting.askUnlessSignalled(now()));
+            first = queue.flatMap(WaitQueue::first);
+        }
+        first.ifPresent(Waiter::wakeUp);
+    }
+
     public synchronized void leaseStarted(ActiveLease lease) {
         ownLeases.put(lease.request().name(), lease);
     }
@@ -255,9 +271,13 @@ public final class WaitQueues {
     }
 
     /** Creates the exception for a waiter whose time is over. */
-    public synchronized RuntimeException timeoutException(Waiter waiter) {
-        String name = waiter.name().value();
-        Duration waited = Duration.ofNanos(waiter.waitedNanos(now()));
+    public RuntimeException timeoutException(Waiter waiter) {
+        return timeoutException(waiter, Duration.ofNanos(waiter.waitedNanos(now())));
+    }
+
+    /** Creates the exception for a call on whose behalf a waiter waits. */
+    public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
+        String name = waiter.slot().lockName().value();
         ActiveLease ownLease = ownLeases.get(waiter.name());
         if (ownLease != null) {
             return LockTimeoutException.ofOwnLock(

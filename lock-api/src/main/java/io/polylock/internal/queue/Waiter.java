@@ -3,6 +3,7 @@ package io.polylock.internal.queue;
 
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -24,39 +25,70 @@ public final class Waiter {
 
     private static final long FINAL_CHECK_NANOS = Duration.ofMillis(50).toNanos();
 
-    private final LockName name;
+    private final Slot slot;
     private final LockOptions options;
     private final long startNanos;
     private final long waitNanos;
     private final Runnable wakeUp;
 
     State state = State.QUEUED;
+    Optional<AttemptResult> lastResult = Optional.empty();
     boolean hasAsked;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
+    private Recipient recipient;
+    private Duration leastFirstTimeLimit = Duration.ZERO;
     private boolean startedLate;
     private boolean finalCheckPlanned;
     private long finalCheckNanos;
 
     /** @param wakeUp makes the call ask for its next step; must not block */
-    public Waiter(LockName name, LockOptions options, long startNanos, Duration wait, Runnable wakeUp) {
-        this.name = name;
+    public Waiter(Slot slot, LockOptions options, long startNanos, Duration wait, Runnable wakeUp) {
+        this.slot = slot;
+        this.recipient = Recipient.startedAt(startNanos);
         this.options = options;
         this.startNanos = startNanos;
         this.waitNanos = Checks.saturatedNanos(wait);
         this.wakeUp = wakeUp;
     }
 
+    public Slot slot() {
+        return slot;
+    }
+
+    /** The name of the lock in the store. */
     public LockName name() {
-        return name;
+        return slot.storedName();
+    }
+
+    public Recipient recipient() {
+        return recipient;
+    }
+
+    /** Lets the waiter wait on behalf of other calls. Must be called before it joins a queue. */
+    public void waitsFor(Recipient calls) {
+        recipient = calls;
+    }
+
+    /**
+     * Lets a new queue continue after a request that was contended or has failed just now, instead of repeating it at once. Must be
+     * called before the waiter joins a queue.
+     */
+    public void continuesAfter(AttemptResult result) {
+        lastResult = Optional.of(result);
+    }
+
+    /** Gives the first attempt this time even if the wait ends earlier. Must be called before the waiter joins a queue. */
+    public void firstAttemptHas(Duration least) {
+        leastFirstTimeLimit = least;
+    }
+
+    public Duration leastFirstTimeLimit() {
+        return leastFirstTimeLimit;
     }
 
     public LockOptions options() {
         return options;
-    }
-
-    public long startNanos() {
-        return startNanos;
     }
 
     /** Returns whether the call sends one request only, because its wait is zero. */
@@ -89,7 +121,7 @@ public final class Waiter {
     /**
      * The time until the final check: 50 ms before the wait ends, or in the middle of what remains if that is later.
      */
-    long nanosUntilFinalCheck(long nowNanos) {
+    public long nanosUntilFinalCheck(long nowNanos) {
         long remaining = remainingNanos(nowNanos);
         if (!finalCheckPlanned) {
             finalCheckPlanned = true;
@@ -98,7 +130,7 @@ public final class Waiter {
         return finalCheckNanos - nowNanos;
     }
 
-    void wakeUp() {
+    public void wakeUp() {
         wakeUp.run();
     }
 }

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.common;
+
+import io.polylock.spi.LockName;
+
+/**
+ * The exclusive lock behind one permit. The first permit has the name of its lock, so that a lock without permits, also that of
+ * an older client, counts as one permit.
+ *
+ * @param lockName the name that the application uses, and that leases, events and exceptions report
+ * @param permit the number of the permit, from 1
+ * @param storedName the name in the store
+ */
+public record Slot(LockName lockName, int permit, LockName storedName) {
+
+    public static Slot of(LockName lockName, int permit) {
+        return new Slot(lockName, permit, permit == 1 ? lockName : new LockName(lockName + "#permit-" + permit));
+    }
+
+    /** The only slot of an exclusive lock. */
+    public static Slot first(LockName lockName) {
+        return of(lockName, 1);
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.leader;
+
+import io.polylock.LockAction;
+import io.polylock.ReleaseOutcome;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.LockClock;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+
+/**
+ * One term of a leader: runs the task on the calling thread, and interrupts it when the term ends. That happens when less than a
+ * third of the TTL is left, because at the loss of the lease a successor could start before the task has stopped. Thread-safe.
+ */
+final class Term {
+
+    private final LeaseHandle lease;
+    private final LockClock.Workers workers;
+    private final Thread thread = Thread.currentThread();
+
+    // guarded by this
+    private boolean over;
+    private LockClock.Scheduled nextCheck = () -> {};
+
+    Term(LeaseHandle lease, LockClock.Workers workers) {
+        this.lease = lease;
+        this.workers = workers;
+    }
+
+    /** Runs the task, unless the term is over already, and then releases the lock. */
+    void run(LockAction task) {
+        boolean started = false;
+        try {
+            lease.onLost(cause -> end());
+            scheduleCheck();
+            if (lasts()) {
+                started = true;
+                task.run(lease);
+            }
+        } catch (Throwable failure) { // A task in another JVM language may throw anything.
+            Level level = failure instanceof InterruptedException && !lasts() ? Level.DEBUG : Level.WARNING;
+            SafeLog.log(level, () -> "the task of the leader of lock '" + lease.lockName() + "' failed", failure);
+        } finally {
+            end();
+            boolean unused = Thread.interrupted(); // No interrupt follows, so none can end the release.
+            ReleaseOutcome ignored = started ? lease.release() : lease.releaseUnused();
+        }
+    }
+
+    /** Returns whether the term lasts. After false, it never returns true. */
+    synchronized boolean lasts() {
+        if (!over && lease.untilLastThird().compareTo(Duration.ZERO) <= 0) {
+            end();
+            if (!lease.isLost()) {
+                SafeLog.log(
+                        Level.WARNING,
+                        () -> "the leader of lock '" + lease.lockName()
+                                + "' steps down, because its lease was not renewed in time");
+            }
+        }
+        return !over;
+    }
+
+    private synchronized void scheduleCheck() {
+        if (lasts()) {
+            nextCheck = workers.after(lease.untilLastThird(), this::scheduleCheck);
+        }
+    }
+
+    synchronized void end() {
+        if (!over) {
+            over = true;
+            nextCheck.cancel();
+            thread.interrupt();
+        }
+    }
+
+    void leaveToTtl() {
+        lease.leaveToTtl();
+    }
+}

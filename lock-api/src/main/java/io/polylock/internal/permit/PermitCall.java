@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.permit;
+
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockTimeoutException;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.queue.AcquireSteps;
+import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.TimeoutReason;
+import io.polylock.internal.queue.Waiter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** One call that waits for a permit: it searches unless other calls wait already, and then waits in its queue. Thread-safe. */
+final class PermitCall implements AcquireSteps {
+
+    private final PermitContext context;
+    private final PermitQueues queues;
+    private final Waiter waiter;
+    private final List<Object> queueKey;
+    private volatile boolean queued;
+    private volatile boolean searching;
+    private volatile TimeoutReason searchReason = new TimeoutReason();
+
+    // used by the thread that runs the steps
+    private boolean started;
+    private boolean finalCheckDone;
+    private Duration pauseTime = Duration.ZERO;
+
+    // guarded by this
+    private Optional<LeaseHandle> granted = Optional.empty();
+    private Optional<Throwable> failure = Optional.empty();
+    private boolean left;
+
+    PermitCall(PermitContext context, PermitQueues queues, Waiter waiter) {
+        this.context = context;
+        this.queues = queues;
+        this.waiter = waiter;
+        this.queueKey = List.of(waiter.name(), waiter.options().asKey());
+    }
+
+    Waiter waiter() {
+        return waiter;
+    }
+
+    /** Calls with equal keys share a queue, because each of them can use a grant that was requested for another. */
+    List<Object> queueKey() {
+        return queueKey;
+    }
+
+    @Override
+    public void join() {
+        queued = queues.joinExisting(this);
+    }
+
+    @Override
+    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
+        context.slots().requireOpen();
+        if (Thread.interrupted()) {
+            throw new InterruptedException("interrupted while waiting for lock '" + waiter.name() + "'");
+        }
+        Optional<LeaseHandle> lease = started ? Optional.empty() : start();
+        lease = lease.or(this::takeResult);
+        if (lease.isEmpty()) {
+            planPause();
+        }
+        return lease;
+    }
+
+    private Optional<LeaseHandle> start() throws InterruptedException {
+        started = true;
+        if (!queued) {
+            join(); // An asynchronous call may have waited for a thread since the last time.
+        }
+        if (queued) {
+            context.eventPublisher().contended(waiter.name(), Optional.empty());
+            return Optional.empty();
+        }
+        searching = true;
+        try {
+            return search();
+        } finally {
+            searching = false;
+        }
+    }
+
+    private Optional<LeaseHandle> search() throws InterruptedException {
+        PermitSearch search = new PermitSearch(context, waiter.name(), waiter.options(), this::nanosForSearch);
+        AttemptResult result = search.run(waiter.recipient());
+        if (result instanceof AttemptResult.Acquired acquired) {
+            return Optional.of(acquired.lease());
+        }
+        searchReason = search.timeoutReason();
+        if (result instanceof AttemptResult.Failed failed && failed.failure().outcome() == Outcome.REFUSED) {
+            throw failed.failure();
+        }
+        if (waiter.remainingNanos(now()) > 0) {
+            queues.join(this, search);
+            queued = true;
+        }
+        if (result instanceof AttemptResult.Contended contended) {
+            context.eventPublisher().contended(waiter.name(), contended.freeIn());
+        }
+        return Optional.empty();
+    }
+
+    private long nanosForSearch() {
+        long now = now();
+        long ofFirstAttempt = waiter.leastFirstTimeLimit().toNanos() - waiter.waitedNanos(now);
+        return hasLeft() ? 0 : Math.max(waiter.remainingNanos(now), ofFirstAttempt);
+    }
+
+    /** Shortly before its deadline, the first call lets the queue ask once more for the slots that are only polled. */
+    private void planPause() {
+        long now = now();
+        long remaining = waiter.remainingNanos(now);
+        if (remaining <= 0) {
+            throw timeoutException();
+        }
+        long untilFinalCheck = waiter.nanosUntilFinalCheck(now);
+        if (untilFinalCheck <= 0 && !finalCheckDone) {
+            finalCheckDone = true;
+            if (queues.isFirst(this)) {
+                queues.slotWaiters(this).forEach(context.waitQueues()::askUnlessSignalled);
+            }
+        }
+        pauseTime = Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);
+    }
+
+    @Override
+    public Duration pauseTime() {
+        return pauseTime;
+    }
+
+    @Override
+    public Optional<RuntimeException> timeOut() {
+        return searching ? Optional.empty() : Optional.of(timeoutException());
+    }
+
+    /** A timeout needs an answer for every slot, because a slot without one may be free. */
+    private RuntimeException timeoutException() {
+        Duration waited = Duration.ofNanos(waiter.waitedNanos(now()));
+        if (!queued) {
+            return searchReason.exception(waiter, waited);
+        }
+        List<Duration> holderTtls = new ArrayList<>();
+        for (Waiter slotWaiter : queues.slotWaiters(this)) {
+            RuntimeException reason = context.waitQueues().timeoutException(slotWaiter, waited);
+            if (!(reason instanceof LockTimeoutException taken)) {
+                return reason;
+            }
+            taken.freeIn().ifPresent(holderTtls::add);
+        }
+        return new LockTimeoutException(
+                waiter.name().value(), waited, holderTtls.stream().min(Comparator.naturalOrder()), Optional.empty());
+    }
+
+    /** Gives the call its lease. Returns false if the call has ended. */
+    boolean grant(LeaseHandle lease) {
+        synchronized (this) {
+            if (left) {
+                return false;
+            }
+            granted = Optional.of(lease);
+        }
+        waiter.wakeUp();
+        return true;
+    }
+
+    /** @param cause an unchecked exception or an error */
+    void fail(Throwable cause) {
+        synchronized (this) {
+            failure = Optional.of(cause);
+        }
+        waiter.wakeUp();
+    }
+
+    private synchronized Optional<LeaseHandle> takeResult() {
+        failure.ifPresent(cause -> {
+            if (cause instanceof Error error) {
+                throw error;
+            }
+            throw (RuntimeException) cause;
+        });
+        return takeLease();
+    }
+
+    /** Forgets the lease, because a reference from here would keep it renewed after the application has lost it. */
+    private synchronized Optional<LeaseHandle> takeLease() {
+        Optional<LeaseHandle> lease = granted;
+        granted = Optional.empty();
+        return lease;
+    }
+
+    synchronized boolean hasLeft() {
+        return left;
+    }
+
+    @Override
+    public Optional<LeaseHandle> leave() {
+        synchronized (this) {
+            left = true;
+        }
+        queues.leave(this);
+        return takeLease();
+    }
+
+    private long now() {
+        return context.clock().nanoTime();
+    }
+}

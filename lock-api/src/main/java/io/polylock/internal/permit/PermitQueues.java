@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.permit;
+
+import io.polylock.Lease;
+import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.queue.Recipient;
+import io.polylock.internal.queue.Waiter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The calls of one manager that wait for permits, in the order of their arrival. Thread-safe: one monitor guards all queues, and
+ * waits are started and cancelled outside it.
+ *
+ * <ol>
+ *   <li>While a queue has calls, it has one wait for each slot. Signals, polls and hand-overs are those of an exclusive lock.
+ *   <li>A grant goes to the call that is first at that moment. If each call waited for all slots itself, the first call would get
+ *       all free slots at once, and would have to release them again.
+ *   <li>The next wait for a slot starts before the granted one ends, so that the subscription of the slot stays.
+ *   <li>A queue ends with its last call. A grant that arrives later is released, and the backend passes a signal that
+ *       no request has followed on to another manager.
+ * </ol>
+ */
+final class PermitQueues {
+
+    private final PermitContext context;
+    private final Map<List<Object>, CallQueue> queues = new HashMap<>();
+
+    /** Not used again after it has become empty. */
+    private static final class CallQueue {
+
+        final List<Object> key;
+        final LockOptions options;
+        final Set<PermitCall> calls = new LinkedHashSet<>();
+
+        /** The waits that have no grant yet. */
+        final Set<SlotWait> waits = new LinkedHashSet<>();
+
+        CallQueue(PermitCall first) {
+            this.key = first.queueKey();
+            this.options = first.waiter().options();
+            calls.add(first);
+        }
+    }
+
+    PermitQueues(PermitContext context) {
+        this.context = context;
+    }
+
+    /** Adds a call to its queue if other calls wait there. Returns false if there are none. */
+    synchronized boolean joinExisting(PermitCall call) {
+        Optional<CallQueue> queue = Optional.ofNullable(queues.get(call.queueKey()));
+        if (!call.hasLeft()) {
+            queue.ifPresent(existing -> existing.calls.add(call));
+        }
+        return queue.isPresent();
+    }
+
+    /** Adds a call whose search has just ended without a permit. */
+    void join(PermitCall call, PermitSearch search) {
+        List<SlotWait> waits = new ArrayList<>();
+        synchronized (this) {
+            if (joinExisting(call) || call.hasLeft()) {
+                return;
+            }
+            CallQueue queue = new CallQueue(call);
+            for (int permit = 1; permit <= queue.options.permits(); permit++) {
+                SlotWait wait = new SlotWait(queue, Slot.of(call.waiter().name(), permit));
+                search.resultOf(permit).ifPresent(wait.inner.waiter()::continuesAfter);
+                waits.add(wait);
+            }
+            queue.waits.addAll(waits);
+            queues.put(queue.key, queue);
+        }
+        waits.forEach(SlotWait::start);
+    }
+
+    void leave(PermitCall call) {
+        List<SlotWait> unused;
+        synchronized (this) {
+            unused = queueOf(call).map(queue -> remove(queue, List.of(call))).orElse(List.of());
+        }
+        unused.forEach(SlotWait::cancel);
+    }
+
+    /** Returns the waits to cancel, if no call is left. */
+    private List<SlotWait> remove(CallQueue queue, List<PermitCall> calls) {
+        calls.forEach(queue.calls::remove);
+        return queue.calls.isEmpty() && queues.remove(queue.key, queue) ? List.copyOf(queue.waits) : List.of();
+    }
+
+    synchronized boolean isFirst(PermitCall call) {
+        return queueOf(call)
+                .filter(queue -> queue.calls.iterator().next() == call)
+                .isPresent();
+    }
+
+    /** Returns the waiters that wait on behalf of a call, one for each slot. */
+    synchronized List<Waiter> slotWaiters(PermitCall call) {
+        return queueOf(call).stream()
+                .flatMap(queue -> queue.waits.stream())
+                .map(wait -> wait.inner.waiter())
+                .toList();
+    }
+
+    private Optional<CallQueue> queueOf(PermitCall call) {
+        return Optional.ofNullable(queues.get(call.queueKey())).filter(queue -> queue.calls.contains(call));
+    }
+
+    /** The wait of a queue for the next grant of one slot. */
+    private final class SlotWait implements Recipient {
+
+        private final CallQueue queue;
+        private final Slots.Wait inner;
+        private volatile Optional<PermitCall> recipient = Optional.empty();
+
+        SlotWait(CallQueue queue, Slot slot) {
+            this.queue = queue;
+            this.inner = context.slots().newWait(slot, queue.options);
+        }
+
+        void start() {
+            inner.waiter().waitsFor(this);
+            CompletableFuture<Lease> unused = inner.result().whenComplete((lease, failure) -> {
+                if (failure == null) {
+                    deliver((LeaseHandle) lease);
+                } else if (!inner.result().isCancelled()) {
+                    fail(failure);
+                }
+            });
+            inner.start().run();
+        }
+
+        void cancel() {
+            inner.result().cancel(false);
+        }
+
+        @Override
+        public OptionalLong claim() {
+            Optional<SlotWait> next = Optional.empty();
+            List<SlotWait> unused = List.of();
+            synchronized (PermitQueues.this) {
+                if (recipient.isEmpty() && !queue.calls.isEmpty()) {
+                    recipient = queue.calls.stream().findFirst();
+                    queue.waits.remove(this);
+                    unused = remove(queue, List.of(recipient.orElseThrow()));
+                    if (!queue.calls.isEmpty()) {
+                        next = Optional.of(new SlotWait(queue, inner.waiter().slot()));
+                        queue.waits.add(next.get());
+                    }
+                }
+            }
+            next.ifPresent(SlotWait::start);
+            unused.forEach(SlotWait::cancel);
+            return recipient.map(call -> call.waiter().recipient().claim()).orElse(OptionalLong.empty());
+        }
+
+        private void deliver(LeaseHandle lease) {
+            if (recipient.filter(call -> call.grant(lease)).isEmpty()) {
+                lease.releaseUnused();
+            }
+        }
+
+        /** Ends all calls of the queue, because only a refusal of the store or the end of the manager makes a wait fail. */
+        private void fail(Throwable failure) {
+            List<PermitCall> calls;
+            List<SlotWait> unused;
+            synchronized (PermitQueues.this) {
+                calls = recipient.map(List::of).orElseGet(() -> List.copyOf(queue.calls));
+                unused = remove(queue, calls);
+            }
+            calls.forEach(call -> call.fail(failure));
+            unused.forEach(SlotWait::cancel);
+        }
+    }
+}

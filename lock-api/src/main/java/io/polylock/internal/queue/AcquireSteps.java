@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.queue;
+
+import io.polylock.internal.lease.LeaseHandle;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The steps of one call that waits. A blocking call runs them on its thread, and an asynchronous one on a thread pool. */
+public interface AcquireSteps {
+
+    /** Takes a place in the queue, without a request. */
+    void join();
+
+    /**
+     * Carries out all steps that are due. If that yields no lease, the call continues after {@link #pauseTime} or a wake-up of
+     * its {@link Waiter}. Called by one thread at a time.
+     */
+    Optional<LeaseHandle> runUntilPause() throws InterruptedException;
+
+    Duration pauseTime();
+
+    /** Returns the exception at the deadline. Empty while a request is in flight, which ends then too and may still be granted. */
+    Optional<RuntimeException> timeOut();
+
+    /** Ends the wait. Returns a lease that the call was given in the meantime, which the caller must release. */
+    Optional<LeaseHandle> leave();
+}
