@@ -317,6 +317,22 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @DisplayName("Permits")
+    class Permits extends PermitRules {
+        Permits() {
+            super(LockBackendTck.this::environment);
+        }
+    }
+
+    @Nested
+    @DisplayName("Leaders")
+    class Leaders extends LeaderRules {
+        Leaders() {
+            super(LockBackendTck.this::environment);
+        }
+    }
+
+    @Nested
     @DisplayName("Input")
     class Input extends InputRules {
         Input() {

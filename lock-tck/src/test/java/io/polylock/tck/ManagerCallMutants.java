@@ -9,7 +9,6 @@ import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.Handover;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -17,7 +16,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +55,7 @@ final class ManagerCallMutants {
                         (backend, options, store) -> LockManager.of(
                                 store.shared.putIfAbsent("first manager", true) == null
                                         ? backend
-                                        : new OrderReversingBackend(backend),
+                                        : new RenamingBackend(backend, ManagerCallMutants::exchanged),
                                 options)),
                 ofEngine(
                         "C03",
@@ -146,37 +144,9 @@ final class ManagerCallMutants {
     }
 
     /** Exchanges locks whose names end with 1 and 2, so that a sorted list of both arrives in reverse order. */
-    private static final class OrderReversingBackend extends DelegatingBackend {
-
-        OrderReversingBackend(LockBackend correct) {
-            super(without(correct, List.of(Handover.class, ReleaseSignals.class, Inspection.class)));
-        }
-
-        private static LockRequest exchanged(LockRequest request) {
-            String name = request.name().value();
-            String prefix = name.substring(0, name.length() - 1);
-            return new LockRequest(
-                    new LockName(prefix + (name.endsWith("1") ? "2" : "1")),
-                    request.owner(),
-                    request.label(),
-                    request.ttl(),
-                    request.answerWithin());
-        }
-
-        @Override
-        public Acquisition tryAcquire(LockRequest request) {
-            return super.tryAcquire(exchanged(request));
-        }
-
-        @Override
-        public Ownership renew(LockRequest request) {
-            return super.renew(exchanged(request));
-        }
-
-        @Override
-        public Ownership release(LockRequest request) {
-            return super.release(exchanged(request));
-        }
+    private static String exchanged(LockName lock) {
+        String name = lock.value();
+        return name.substring(0, name.length() - 1) + (name.endsWith("1") ? "2" : "1");
     }
 
     /** A backend that can release all locks that it has acquired. */

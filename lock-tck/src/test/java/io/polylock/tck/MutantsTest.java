@@ -46,6 +46,8 @@ class MutantsTest {
                         EdgeCaseMutants.all(),
                         LifeCycleMutants.all(),
                         ManagerCallMutants.all(),
+                        PermitMutants.all(),
+                        LeaderMutants.all(),
                         FaultMutants.all())
                 .flatMap(List::stream);
     }
