@@ -58,7 +58,7 @@ final class AsyncAcquisition {
                     call.method().configure(call.manager().lock(names.next())).acquireAsync(wait.remaining());
             var unused = result.whenComplete((locks, failure) -> next.cancel(false));
             continueAfter(next.thenAccept(leases::add));
-        } else if (result.complete(Optional.of(new HeldLocks(call.manager(), leases, this::release)))) {
+        } else if (result.complete(Optional.of(new HeldLocks(call, leases, this::release)))) {
             wait.acquired();
         } else {
             throw new CancellationException();

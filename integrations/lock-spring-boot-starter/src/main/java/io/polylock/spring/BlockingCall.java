@@ -21,7 +21,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
     @Nullable
     Object run() throws Throwable {
         ThreadLeases thread = ThreadLeases.current();
-        List<HeldLocks> joined = thread.holding(call.manager(), call.names());
+        List<HeldLocks> joined = thread.joinedBy(call);
         LockWait wait = call.startWait(Optional.empty());
         Optional<HeldLocks> acquired;
         try {
@@ -46,7 +46,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
             }
             Duration longest = joined.isEmpty() ? call.method().waitFor() : wait.remaining();
             Leases leases = call.manager().acquireAll(missing, longest, call.method()::configure);
-            return Optional.of(new HeldLocks(call.manager(), leases.all(), leases::close));
+            return Optional.of(new HeldLocks(call, leases.all(), leases::close));
         } catch (ExecutionException e) {
             throw (LockTimeoutException) Objects.requireNonNull(e.getCause());
         } catch (InterruptedException e) {

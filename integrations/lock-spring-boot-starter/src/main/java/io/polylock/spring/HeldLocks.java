@@ -24,14 +24,16 @@ final class HeldLocks {
     private record Work(CompletableFuture<?> end, Collection<String> names) {}
 
     private final LockManager manager;
+    private final LockedMethod acquiredBy;
     private final List<Lease> leases;
     private final Runnable release;
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
     private final List<Work> work = new CopyOnWriteArrayList<>();
 
     /** @param release releases the leases, and throws if one of them was lost */
-    HeldLocks(LockManager manager, List<Lease> leases, Runnable release) {
-        this.manager = manager;
+    HeldLocks(LockedCall call, List<Lease> leases, Runnable release) {
+        this.manager = call.manager();
+        this.acquiredBy = call.method();
         this.leases = leases;
         this.release = release;
         // The actions must not refer to the leases, and so not to this object: the manager renews what is reachable.
@@ -40,6 +42,25 @@ final class HeldLocks {
             String name = lease.lockName();
             lease.onLost(cause -> causes.put(name, cause));
         }
+    }
+
+    /**
+     * Returns the locks that a nested call uses, because they include one of its names.
+     *
+     * @throws IllegalStateException if their number of permits is not that of the call, because one of several permits would pass
+     *     for an exclusive lock
+     */
+    static List<HeldLocks> joinedBy(LockedCall call, List<HeldLocks> held) {
+        List<HeldLocks> joined =
+                held.stream().filter(locks -> locks.includeAnyOf(call)).toList();
+        for (HeldLocks locks : joined) {
+            if (locks.acquiredBy.permits() != call.method().permits()) {
+                throw new IllegalStateException(call.method() + " needs " + call.names() + " with permits = "
+                        + call.method().permits() + ", but its caller holds the lock for " + locks.acquiredBy
+                        + " with permits = " + locks.acquiredBy.permits() + ": use the same number, or another name");
+            }
+        }
+        return joined;
     }
 
     /** Returns the names that none of the locks has, in the order in which they must be acquired. */
@@ -53,8 +74,9 @@ final class HeldLocks {
         return leases;
     }
 
-    boolean includeAny(LockManager ofManager, Collection<String> names) {
-        return manager == ofManager && leases.stream().anyMatch(lease -> names.contains(lease.lockName()));
+    private boolean includeAnyOf(LockedCall call) {
+        return manager == call.manager()
+                && leases.stream().anyMatch(lease -> call.names().contains(lease.lockName()));
     }
 
     void requireHeld() {

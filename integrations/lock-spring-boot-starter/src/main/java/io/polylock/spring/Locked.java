@@ -70,6 +70,12 @@ public @interface Locked {
      */
     String maxHold() default "";
 
+    /**
+     * Returns how many calls may hold the lock at the same time: a number from 1 to 100, or a {@code ${property}}. The default is 1.
+     * A nested call of the same lock must have the same number.
+     */
+    String permits() default "";
+
     /** Returns when the lock is released if the caller has a transaction. */
     ReleaseAfter releaseAfter() default ReleaseAfter.CALLER_TRANSACTION;
 

@@ -28,6 +28,7 @@ record LockedMethod(
         Duration ttl,
         Duration minHold,
         Optional<Duration> maxHold,
+        int permits,
         ReleaseAfter releaseAfter,
         IfLocked ifLocked) {
 
@@ -43,7 +44,7 @@ record LockedMethod(
     }
 
     DistributedLock configure(DistributedLock lock) {
-        DistributedLock unlimited = lock.withTtl(ttl).withMinHold(minHold);
+        DistributedLock unlimited = lock.withTtl(ttl).withMinHold(minHold).withPermits(permits);
         return maxHold.map(unlimited::withMaxHold).orElse(unlimited);
     }
 

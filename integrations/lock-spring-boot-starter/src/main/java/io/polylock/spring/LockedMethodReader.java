@@ -28,6 +28,7 @@ final class LockedMethodReader {
     /** The smallest TTL with renewal. */
     private static final Duration SMALLEST_TTL = Duration.ofMillis(300);
 
+    private static final Pattern ONE_TO_HUNDRED = Pattern.compile("[1-9][0-9]?|100");
     private static final Pattern EXPRESSION = Pattern.compile("#[{\\p{L}_]");
 
     private final OneTimeWarnings warnings = new OneTimeWarnings();
@@ -87,6 +88,9 @@ final class LockedMethodReader {
                     ttl,
                     minHold,
                     maxHold,
+                    resolve(annotation.permits())
+                            .map(LockedMethodReader::permits)
+                            .orElse(1),
                     annotation.releaseAfter(),
                     annotation.ifLocked());
         } catch (IllegalArgumentException | ParseException e) {
@@ -120,6 +124,13 @@ final class LockedMethodReader {
 
     private boolean isPresent(String className) {
         return ClassUtils.isPresent(className, beans.getBeanClassLoader());
+    }
+
+    private static int permits(String text) {
+        if (!ONE_TO_HUNDRED.matcher(text.strip()).matches()) {
+            throw new IllegalArgumentException("permits must be a number from 1 to 100 but is " + text);
+        }
+        return Integer.parseInt(text.strip());
     }
 
     private static void checkHolds(Duration minHold, Optional<Duration> maxHold) {

@@ -50,13 +50,7 @@ final class SubscriberLeases {
     }
 
     synchronized Set<String> missing(LockedCall call) {
-        return closed
-                ? call.names()
-                : HeldLocks.missing(
-                        held.stream()
-                                .filter(locks -> locks.includeAny(call.manager(), call.names()))
-                                .toList(),
-                        call.names());
+        return closed ? call.names() : HeldLocks.missing(HeldLocks.joinedBy(call, held), call.names());
     }
 
     /** @param end completes when the call has ended */

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import io.polylock.LockManager;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -55,9 +53,9 @@ final class ThreadLeases {
         existing().ifPresent(thread -> thread.held.forEach(HeldLocks::requireHeld));
     }
 
-    /** Returns the locks of this thread that include one of the names. */
-    List<HeldLocks> holding(LockManager manager, Collection<String> names) {
-        return held.stream().filter(locks -> locks.includeAny(manager, names)).toList();
+    /** Returns the locks of this thread that a call uses. */
+    List<HeldLocks> joinedBy(LockedCall call) {
+        return HeldLocks.joinedBy(call, held);
     }
 
     void add(HeldLocks locks) {

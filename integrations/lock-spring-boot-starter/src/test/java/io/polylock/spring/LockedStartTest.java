@@ -155,6 +155,11 @@ class LockedStartTest {
         public void refused() {}
     }
 
+    static class TooManyPermits {
+        @Locked(value = "a", permits = "101")
+        public void refused() {}
+    }
+
     static class ZeroMaxHold {
         @Locked(value = "a", maxHold = "0s")
         public void refused() {}
@@ -250,6 +255,7 @@ class LockedStartTest {
         return List.of(
                 Arguments.of(MissingName.class, "no.such.property"),
                 Arguments.of(UnknownVariable.class, "#id in the key is no parameter"),
+                Arguments.of(TooManyPermits.class, "permits must be a number from 1 to 100 but is 101"),
                 Arguments.of(ZeroMaxHold.class, "maxHold must be positive"),
                 Arguments.of(ShortMaxHold.class, "at least minHold"),
                 Arguments.of(NegativeMinHold.class, "minHold must not be negative"),

@@ -16,13 +16,14 @@ final class CommandEnvironment {
     /** The start script keeps a variable under this prefix: "=" and its value, or nothing if it was not set. */
     static final String HIDDEN = "POLYLOCK_HIDDEN_";
 
-    private static final Pattern OWN = Pattern.compile("POLYLOCK_(NAME|TOKEN|RUN)=");
+    private static final Pattern OWN = Pattern.compile("POLYLOCK_(NAME|TOKEN|PERMIT|RUN)=");
 
     private CommandEnvironment() {}
 
     /** Returns the variables that the command gets in addition, as NAME=VALUE. */
     static List<String> of(Lease lease) {
-        List<String> variables = new ArrayList<>(List.of(MARK, "POLYLOCK_NAME=" + lease.lockName()));
+        List<String> variables = new ArrayList<>(
+                List.of(MARK, "POLYLOCK_NAME=" + lease.lockName(), "POLYLOCK_PERMIT=" + lease.permit()));
         lease.fencingToken().ifPresent(token -> variables.add("POLYLOCK_TOKEN=" + token));
         return variables;
     }

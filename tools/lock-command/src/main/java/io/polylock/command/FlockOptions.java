@@ -10,7 +10,8 @@ final class FlockOptions {
 
     /** The patterns match the start of the arguments. */
     private static final Map<String, String> REASONS = Map.of(
-            "-[nxev]*s[a-zA-Z]*|--shared", "-s of flock is not supported: all locks are exclusive",
+            "-[nxev]*s[a-zA-Z]*|--shared",
+                    "-s of flock is not supported: there are no shared locks; --permits N allows N holders",
             "-[nxev]*o[a-zA-Z]*|--close", "-o of flock is not needed: COMMAND inherits no descriptor of the lock",
             "-[nxev]*F[a-zA-Z]*|--no-fork",
                     "-F of flock is not supported: polylock must keep running to renew the lock",
@@ -20,7 +21,7 @@ final class FlockOptions {
 
     /** Supported options, with their values. */
     private static final String OTHERS =
-            "run(?: (?:-[nxev]*[wEt]|--(?:wait|timeout|ttl|conflict-exit-code|hold-at-least|url)) \\S++"
+            "run(?: (?:-[nxev]*[wEt]|--(?:wait|timeout|ttl|conflict-exit-code|hold-at-least|permits|url)) \\S++"
                     + "| -u \\S*:\\S*| -[nxev]+(?= )| -[wEt]\\S+| --(?:nb|nonblock\\S*|no-wait|exclusive|verbose|\\S+=\\S*))*+ ";
 
     private FlockOptions() {}

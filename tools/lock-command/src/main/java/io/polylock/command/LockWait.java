@@ -21,11 +21,13 @@ final class LockWait {
 
     private final LockManager locks;
     private final DistributedLock lock;
+    private final int permits;
     private final Messages messages;
 
-    LockWait(LockManager locks, DistributedLock lock, Messages messages) {
+    LockWait(LockManager locks, DistributedLock lock, int permits, Messages messages) {
         this.locks = locks;
         this.lock = lock;
+        this.permits = permits;
         this.messages = messages;
     }
 
@@ -62,6 +64,9 @@ final class LockWait {
     }
 
     private String holder() {
+        if (permits > 1) {
+            return ", all " + permits + " permits are held";
+        }
         try {
             Optional<Holder> holder = locks.feature(Inspection.class)
                     .flatMap(store -> store.inspect(new LockName(lock.name()), StoreOptions.ANSWER_WITHIN));

@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
             "",
             "The lock is renewed while COMMAND runs. If it cannot be renewed, COMMAND is ended before another machine can get"
                     + " the lock. If an operator takes it away, COMMAND is ended at the next renewal. COMMAND gets the"
-                    + " lock's name and fencing token in POLYLOCK_NAME and POLYLOCK_TOKEN. Options after NAME belong to"
-                    + " COMMAND. A DURATION is in seconds, or has a unit: 500ms, 10s, 5m, 2h."
+                    + " lock's name, fencing token and permit in POLYLOCK_NAME, POLYLOCK_TOKEN and POLYLOCK_PERMIT. Options"
+                    + " after NAME belong to COMMAND. A DURATION is in seconds, or has a unit: 500ms, 10s, 5m, 2h."
         },
         optionListHeading = "%nOptions:%n",
         footerHeading = "%nExamples:%n",
@@ -62,6 +62,7 @@ final class RunCommand implements Callable<Integer> {
     private static final Duration FOR_EVER = Duration.ofDays(36_500);
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(1);
     private static final int LARGEST_EXIT_CODE = 255;
+    private static final int MOST_PERMITS = 100;
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -96,6 +97,13 @@ final class RunCommand implements Callable<Integer> {
     private Duration holdAtLeast = Duration.ZERO;
 
     @Option(
+            names = "--permits",
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Let up to N processes hold the lock at the same time: 1 to 100, 1 by default.")
+    private int permits;
+
+    @Option(
             names = {"-E", "--conflict-exit-code"},
             paramLabel = "CODE",
             defaultValue = "" + ExitCodes.LOCK_IS_HELD,
@@ -105,8 +113,8 @@ final class RunCommand implements Callable<Integer> {
 
     @Option(
             names = {"-x", "-e", "--exclusive"},
-            description = "Has no effect, because all locks are exclusive.")
-    boolean exclusive;
+            description = "Has no effect, because a lock is exclusive without --permits.")
+    private boolean exclusive;
 
     @Mixin
     private final StoreOptions store = new StoreOptions();
@@ -137,8 +145,9 @@ final class RunCommand implements Callable<Integer> {
             boolean hasOwnTtl =
                     Objects.requireNonNull(spec).commandLine().getParseResult().hasMatchedOption("--ttl");
             Duration firstTtl = hasOwnTtl ? ttl : HeldLock.firstTtl(ttl, holdAtLeast);
-            DistributedLock lock = locks.lock(name).withTtl(firstTtl).withMinHold(holdAtLeast);
-            LockWait lockWait = new LockWait(locks, lock, conflictExitCode == 0 ? Messages.NONE : messages);
+            DistributedLock lock =
+                    locks.lock(name).withTtl(firstTtl).withMinHold(holdAtLeast).withPermits(permits);
+            LockWait lockWait = new LockWait(locks, lock, permits, conflictExitCode == 0 ? Messages.NONE : messages);
             Optional<Lease> lease = lockWait.acquire(noWait ? Duration.ZERO : wait.orElse(FOR_EVER));
             if (lease.isEmpty()) {
                 lockWait.reportHolder();
@@ -154,6 +163,13 @@ final class RunCommand implements Callable<Integer> {
     private void checkOptions() {
         if (ttl.compareTo(SHORTEST_TTL) < 0) {
             throw usageError("the TTL must be at least 1s, because COMMAND needs time to end before the lock does");
+        }
+        if (permits < 1 || permits > MOST_PERMITS) {
+            throw usageError("the number of permits must be 1 to " + MOST_PERMITS + " but was " + permits);
+        }
+        if (permits > 1 && exclusive) {
+            throw usageError(
+                    "-x asks for an exclusive lock, and --permits for " + permits + " holders: remove one of them");
         }
         if (conflictExitCode < 0 || conflictExitCode > LARGEST_EXIT_CODE) {
             throw usageError("an exit code must be 0 to " + LARGEST_EXIT_CODE + " but was " + conflictExitCode);

@@ -189,6 +189,20 @@ class RunIT {
     }
 
     @Test
+    void asManyProcessesRunAsThereArePermitsAndEachKnowsItsNumber() {
+        String[] job = {
+            "run", "-n", "--permits", "2", "--hold-at-least", "1h", "pair", "-c", "echo $POLYLOCK_NAME $POLYLOCK_PERMIT"
+        };
+
+        assertThat(List.of(polylock.run(job).out(), polylock.run(job).out()))
+                .containsExactlyInAnyOrder("pair 1\n", "pair 2\n");
+        assertThat(polylock.run(job)).satisfies(third -> {
+            assertThat(third.code()).isEqualTo(75);
+            assertThat(third.err()).contains("lock 'pair' is taken, all 2 permits are held");
+        });
+    }
+
+    @Test
     void theLockIsFreeAfterTheCommandUnlessItIsHeldForAMinimumTime() {
         assertThat(polylock.run("run", "free", "true").code()).isZero();
         assertThat(polylock.run("ls", "free").code()).isEqualTo(1);
