@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 @Tag("full")
 class SoakIT {
 
-    private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("polylock.soak.seconds", 60));
-    private static final long SEED = Long.getLong("polylock.soak.seed", new Random().nextInt(1_000_000));
+    static final Duration LENGTH = Duration.ofSeconds(Long.getLong("polylock.soak.seconds", 60));
+    static final long SEED = Long.getLong("polylock.soak.seed", new Random().nextInt(1_000_000));
 
     @Test
     void oneRedis() throws Exception {

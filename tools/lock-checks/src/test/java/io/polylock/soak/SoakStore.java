@@ -96,8 +96,12 @@ record SoakStore(
      * passed, and no other server may be killed before.
      */
     static SoakStore quorum() {
+        return quorum(SoakClient.TTL);
+    }
+
+    static SoakStore quorum(Duration maxTtl) {
         RedisQuorum quorum = RedisQuorum.start(QUORUM);
-        String url = quorum.url() + "?maxSkew=500&maxTtl=" + SoakClient.TTL.toMillis();
+        String url = quorum.url() + "?maxSkew=500&maxTtl=" + maxTtl.toMillis();
         RedlockBackend status = (RedlockBackend) LockBackend.open(BackendUrl.parse(url));
         List<Period> dataLosses = new CopyOnWriteArrayList<>();
         SoakStore store = new SoakStore(
