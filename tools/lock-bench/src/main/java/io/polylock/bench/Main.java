@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,12 @@ final class Main implements Callable<Integer> {
             description = "Run everything once and briefly, to see whether it works. The numbers mean little.")
     private boolean quick;
 
+    @Option(
+            names = "--permits",
+            description =
+                    "Instead of the workloads, count the requests of permits on Redis, beside Redisson's semaphore.")
+    private boolean permits;
+
     /**
      * Runs the command and exits.
      *
@@ -93,8 +100,12 @@ final class Main implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
         PrintWriter print = Objects.requireNonNull(spec).commandLine().getOut();
+        if (permits) {
+            PermitRequests.compare(print);
+            return 0;
+        }
         Plan plan = plan();
         List<Workload> chosen = workloads.stream()
                 .flatMap(set -> set.workloads().stream())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.bench;
 
+import io.polylock.bench.LockClient.HeldLock;
 import io.polylock.spi.BackendUrl;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,7 @@ final class RedissonLockClient implements LockClient {
         });
     }
 
-    private static RedissonClient client(String url) {
+    static RedissonClient client(String url) {
         Config config = new Config();
         config.useSingleServer().setAddress(url);
         return Redisson.create(config);
