@@ -4,6 +4,7 @@ package io.polylock;
 import io.polylock.internal.Discovery;
 import io.polylock.internal.Engine;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
@@ -85,6 +86,7 @@ public final class LockManager implements AutoCloseable {
      * @param options the options of the manager
      */
     public static LockManager of(LockBackend backend, ManagerOptions options) {
+        ModuleVersions.requireEqual(LockManager.class);
         return new LockManager(new Engine(backend, options));
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal;
 
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
@@ -59,6 +60,7 @@ public final class Discovery {
     private Discovery() {}
 
     public static LockBackend open(BackendUrl url) {
+        ModuleVersions.requireEqual(Discovery.class);
         List<String> errors = new ArrayList<>();
         Map<String, LockBackendFactory> factories = factories(errors);
         if (matching(factories, url).isEmpty()) {
@@ -74,6 +76,7 @@ public final class Discovery {
                             .map(factory -> factory.getClass().getName())
                             .collect(Collectors.joining(", ")));
         }
+        ModuleVersions.requireEqual(matching.get(0).getClass());
         return matching.get(0).open(url);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.DetectingBackend;
@@ -59,6 +60,7 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is a HikariCP pool whose URL balances the load between MySQL or MariaDB servers
      */
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
+        ModuleVersions.requireEqual(JdbcLockBackend.class);
         Objects.requireNonNull(dataSource, "dataSource");
         LockTable table =
                 LockTable.of(Objects.requireNonNull(options, "options").table());

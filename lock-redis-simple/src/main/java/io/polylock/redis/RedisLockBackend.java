@@ -2,6 +2,7 @@
 package io.polylock.redis;
 
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.redis.internal.connection.JedisVersion;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
@@ -91,6 +92,7 @@ public final class RedisLockBackend implements LockBackend {
      * @throws IllegalStateException if the Jedis on the class path is too old; the message says how to get another one
      */
     public static RedisLockBackend of(UnifiedJedis client, RedisOptions options) {
+        ModuleVersions.requireEqual(RedisLockBackend.class);
         Objects.requireNonNull(client, "client");
         Objects.requireNonNull(options, "options");
         return JedisVersion.require(

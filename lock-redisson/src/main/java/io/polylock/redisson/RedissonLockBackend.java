@@ -2,6 +2,7 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.Deadline;
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Acquisition;
@@ -89,6 +90,7 @@ public final class RedissonLockBackend implements LockBackend {
      * @throws IllegalStateException if the version of Redisson is too old
      */
     public static RedissonLockBackend of(RedissonClient client) {
+        ModuleVersions.requireEqual(RedissonLockBackend.class);
         Objects.requireNonNull(client, "client");
         RedissonVersion.require(RedissonClient.class.getClassLoader());
         return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", Retention.DEFAULT, () -> {});

@@ -3,6 +3,7 @@ package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.ModuleVersions;
 import io.polylock.redlock.OwnershipCount.Operation;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.spi.Acquisition;
@@ -87,6 +88,7 @@ public final class RedlockBackend implements LockBackend {
      * @throws IllegalArgumentException as {@link #of(List)} does
      */
     public static RedlockBackend of(List<? extends LockBackend> nodes, RedlockOptions options) {
+        ModuleVersions.requireEqual(RedlockBackend.class);
         return of(nodes, options, LockClock.system());
     }
 
