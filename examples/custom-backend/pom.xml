@@ -11,6 +11,7 @@
   <version>1.0.0-SNAPSHOT</version>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>

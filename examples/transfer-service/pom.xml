@@ -18,6 +18,7 @@
   <version>1.0.0-SNAPSHOT</version>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <java.version>17</java.version>
     <skipITs>true</skipITs>
     <polylock.version>0.1.0-SNAPSHOT</polylock.version>

@@ -17,6 +17,7 @@
   <description>Compares the speed of lock implementations on real servers.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
     <maven.test.skip>${skipToolTests}</maven.test.skip>
     <groups>${test.tools}</groups>

@@ -17,6 +17,7 @@
   <description>The command polylock: demo, test kit, and the installed commands.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <!-- -Pwide runs the tests of a tool, also those without a tag -->
     <maven.test.skip>${skipToolTests}</maven.test.skip>
     <groups>${test.tools}</groups>
@@ -91,17 +92,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifest>
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-            </manifest>
-          </archive>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
