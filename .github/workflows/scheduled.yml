@@ -1,0 +1,64 @@
+name: scheduled
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long-tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments:
+          - -Pfull
+          - -Predisson-3 -pl lock-redisson -am
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server
+      - run: mvn -B -ntp verify ${{ matrix.arguments }}
+
+  # The test kit on the oldest supported stores, on Valkey, and in containers.
+  stores:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - package: redis-server=6.2
+            setting: POLYLOCK_REDIS_BINARY=$RUNNER_TEMP/store/bin/redis-server
+            tests: RedisLockBackendTckIT,RedissonLockBackendTckIT
+          - package: valkey-server
+            setting: POLYLOCK_REDIS_BINARY=$RUNNER_TEMP/store/bin/valkey-server
+            tests: RedisLockBackendTckIT,RedissonLockBackendTckIT
+          - package: postgresql=12
+            setting: POLYLOCK_POSTGRES_HOME=$RUNNER_TEMP/store
+            tests: JdbcLockBackendTckIT
+          - setting: POLYLOCK_SERVERS=docker
+            tests: RedisLockBackendTckIT,JdbcLockBackendTckIT
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - if: matrix.package
+        uses: mamba-org/setup-micromamba@v2
+      - if: matrix.package
+        run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge '${{ matrix.package }}'
+      - run: echo "${{ matrix.setting }}" >>"$GITHUB_ENV"
+      - run: >-
+          mvn -B -ntp verify -pl lock-redis-simple,lock-redisson,lock-jdbc -am -Dtest=none -Dit.test=${{ matrix.tests }}
+          -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
