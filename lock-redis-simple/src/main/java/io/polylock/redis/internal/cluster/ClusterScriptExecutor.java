@@ -29,7 +29,16 @@ import redis.clients.jedis.exceptions.JedisRedirectionException;
 
 /**
  * Runs scripts on a cluster, each on the master of the slot of its first key. Sends a script again only if the last attempt
- * certainly changed nothing, and never if its outcome is unknown. Thread-safe.
+ * certainly changed nothing, and never if its outcome is unknown:
+ *
+ * <ul>
+ *   <li>after MOVED or ASK, to the node that the error names;
+ *   <li>after TRYAGAIN (only some keys of the lock have arrived on the slot's new node), CLUSTERDOWN, LOADING, READONLY or
+ *       MASTERDOWN, after a pause that doubles each time;
+ *   <li>after a node could not be reached, only if the other nodes have given its slot to another one.
+ * </ul>
+ *
+ * <p>A script has at most 8 attempts, all within its deadline. Thread-safe.
  */
 public final class ClusterScriptExecutor implements ScriptExecutor {
 

@@ -34,9 +34,14 @@ import redis.clients.jedis.exceptions.JedisMovedDataException;
  *
  * <ol>
  *   <li>There is one connection to each master with needed slots, and one channel for each slot.
- *   <li>When a slot moves or its master fails, {@code repair} subscribes on the new master.
- *   <li>A channel that no call has needed for some seconds is ended.
+ *   <li>When a slot moves or its master fails, {@code repair} subscribes on the new master. It reports a gap, so that the
+ *       manager asks once for each lock of the slot that it waits for.
+ *   <li>A channel that no call has needed for 10 to 20 s is ended.
  * </ol>
+ *
+ * <p>The channels are sharded, {@code polylock:<random>{tag}}, so a node ends a subscription when its slot moves. Before Redis 7
+ * they are plain, {@code polylock:<random>/slot}, and only the next request notices a move. Signals are lost between the move of
+ * the keys and the move of the slot, and during a failover; the manager's poll then finds the free lock.
  *
  * <p>Thread-safe.
  */

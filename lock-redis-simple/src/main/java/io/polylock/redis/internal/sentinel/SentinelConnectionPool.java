@@ -23,7 +23,13 @@ import redis.clients.jedis.exceptions.JedisException;
 
 /**
  * Connections to the current master of a service. When the master changes, all connections to the former one are closed, also
- * those that wait for a reply, because the writes of a former master are lost. Thread-safe.
+ * those that wait for a reply, because the writes of a former master are lost.
+ *
+ * <p>The first connection to a server checks its ROLE, so that no request goes to a replica. The pool reports the master to
+ * {@link MasterLocator#suspect} after a broken connection, also an idle one, after 60 s without requests, after a request without
+ * a reply, and after an error that only a replica returns.
+ *
+ * <p>Thread-safe.
  */
 public final class SentinelConnectionPool implements ConnectionPool {
 

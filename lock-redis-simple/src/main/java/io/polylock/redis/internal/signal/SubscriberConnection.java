@@ -27,7 +27,7 @@ import redis.clients.jedis.JedisPubSub;
  *   <li>a connection that broke is opened again after a pause, as long as calls wait. Their listeners are told about the gap.
  * </ol>
  *
- * <p>Thread-safe.
+ * <p>By default the check follows 45 s without traffic, and the server has 2 s to answer. Thread-safe.
  */
 public final class SubscriberConnection implements SignalSubscriber {
 
