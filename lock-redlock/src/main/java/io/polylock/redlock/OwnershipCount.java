@@ -15,6 +15,9 @@ import java.util.Optional;
  * The renewal or release of one lease on all nodes, and the count of their answers. The lease is held if a majority still held
  * it, and lost if so many nodes did not hold it that no majority is left. Otherwise the outcome is unknown. For one thread at a
  * time.
+ *
+ * <p>A renewal does not acquire the lock again on a node that has lost it. A lease that turns out to be lost is released on the nodes that
+ * have just renewed it.
  */
 final class OwnershipCount implements Fanout.Request<Ownership> {
 

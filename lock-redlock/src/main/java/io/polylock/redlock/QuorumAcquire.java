@@ -31,6 +31,17 @@ import java.util.OptionalLong;
  *   <li><b>Give back.</b> If the attempt has failed, {@link PartialGrants} releases what the nodes have granted.
  * </ol>
  *
+ * <p>A node confirms only if the lock still belongs to this owner, the node has not lost its data since it joined, it has stored no larger
+ * token, and the token is not ahead of its clock by more than {@code maxSkew}. Without a majority of confirmations the lock is contended
+ * if a majority answered and a node has seen another owner, and otherwise unavailable.
+ *
+ * <p>Votes that are split among several clients count as contention. The remaining time of a contended lock is the time until enough nodes
+ * are free for a majority.
+ *
+ * <p>In a hand-over the lock of the giver counts as free, provided that a majority says that the giver held it. The giver has lost the
+ * lock only if so many nodes deny this that no majority is left. Otherwise the attempt fails with an exception, and the lock is freed in
+ * the background.
+ *
  * <p>The manager checks the remaining validity afterwards, from the time before the first step.
  *
  * <p>Source: <a href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Redlock</a>, steps 2, 3 and 5.

@@ -24,6 +24,10 @@ import java.util.regex.Pattern;
  *
  * <p>{@link #list} reads the locks of one node after the other, and shows those that a majority holds. It leaves out nodes that
  * do not answer, and ends when so many nodes are read that they share one with every majority, because then no lock is missing.
+ *
+ * <p>Every request needs answers from a majority. The holder is unknown if the nodes of an owner are a majority only together with those
+ * that do not answer or have lost their data. {@link #inspect} and {@link #list} then ask again for about 250 ms before they fail, because
+ * an acquisition or a release may be in progress. Locks that do not fit into the time limit of a page come on the next one.
  */
 final class QuorumInspection implements Inspection {
 

@@ -22,6 +22,8 @@ import java.util.Set;
  *       may have notified another client. The time doubles with each such minority up to 80 ms, and is 5 ms again after a
  *       majority.
  * </ol>
+ *
+ * <p>A subscription that is slow or refused does not make requests leave out its node.
  */
 final class QuorumReleaseSignals implements ReleaseSignals {
 

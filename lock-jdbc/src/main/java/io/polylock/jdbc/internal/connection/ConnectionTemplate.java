@@ -14,6 +14,13 @@ import org.jdbi.v3.core.JdbiException;
 /**
  * Borrows a connection for an operation, validates it, runs the operation, repeats it if that can help, and returns the connection
  * unchanged. Thread-safe.
+ *
+ * <ol>
+ *   <li>A connection that is broken or in a transaction is closed, and another one is borrowed.
+ *   <li>After a connection broke, the others are validated before use for 10 s, which costs one more round trip.
+ *   <li>If an idle connection of the backend's own pool does not answer within 1 s, for example because a firewall has dropped it, all
+ *       connections are replaced and the operation continues.
+ * </ol>
  */
 final class ConnectionTemplate {
 

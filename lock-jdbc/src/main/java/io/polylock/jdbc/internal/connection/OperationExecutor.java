@@ -28,6 +28,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * connection, because another {@code DataSource} may return the connection of the caller's transaction, and {@code getConnection()} may
  * block past the deadline and ignore interrupts. The own pool needs no worker thread, which would delay each operation by two thread
  * switches. Thread-safe.
+ *
+ * <p>At most as many operations run at a time as the pool has connections, and never more than 64. An abandoned statement keeps its permit
+ * until the server has received its {@link Cancellation}, so statements do not pile up behind a locked table. Some permits are reserved
+ * for renewals and releases, and subscriptions use at most a quarter, or one.
  */
 public final class OperationExecutor implements AutoCloseable {
 

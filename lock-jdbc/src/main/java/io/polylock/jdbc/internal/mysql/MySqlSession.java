@@ -10,7 +10,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.OptionalInt;
 
-/** Commands that concern the session of a connection, and no lock. */
+/**
+ * Commands that concern the session of a connection, and no lock.
+ *
+ * <p>Whether a transaction is open is read from the flags of the driver. After a validation or an error the server may have to be asked,
+ * which costs one round trip. If a wrapper hides the driver, each request costs two.
+ */
 public final class MySqlSession {
 
     private static final int TRANSACTION_IN_PROGRESS = 1568;

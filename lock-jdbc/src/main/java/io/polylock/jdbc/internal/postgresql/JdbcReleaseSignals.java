@@ -29,6 +29,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Release signals through the column {@code waiters} and NOTIFY. A waiting client is registered in the row of the lock. After a release
  * the first connected client is notified on its own channel and moved to the end, so that one client is woken per release, and the
  * clients take turns. Thread-safe.
+ *
+ * <ol>
+ *   <li>A subscription waits until the {@link NotificationListener} listens, and registers this client in the row. If that statement finds
+ *       that requests reach another server than the listening connection, the connection is replaced.
+ *   <li>If other clients wait at a release, a second statement notifies the next one in the background. It removes clients whose advisory
+ *       lock it can acquire in shared mode, because they are gone.
+ *   <li>If only this client waits, it wakes its own calls without a statement.
+ *   <li>After the listening connection was replaced, this client registers again and asks once for each lock for which it waits.
+ * </ol>
  */
 final class JdbcReleaseSignals implements ReleaseSignals, AutoCloseable {
 

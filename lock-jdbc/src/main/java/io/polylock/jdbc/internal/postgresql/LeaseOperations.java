@@ -19,7 +19,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Acquires, renews, hands over and releases leases, each in one statement. Thread-safe. */
+/**
+ * Acquires, renews, hands over and releases leases, each in one statement. Thread-safe.
+ *
+ * <ol>
+ *   <li>A lock that this client released last is first tried by a shorter statement. Its wait for a locked row shortens the new lease, so
+ *       it waits for at most a tenth of the TTL.
+ *   <li>The full statement decides all other cases. It follows the shorter one if another client has let its lease expire meanwhile, or
+ *       keeps the row locked.
+ *   <li>A release marks the row as free and keeps it, because the next lease needs its fencing token.
+ * </ol>
+ *
+ * <p>A statement that acquires several locks waits at most 75 ms for a locked row, which also shortens their leases. A renewal and a
+ * hand-over count from before their wait for the row. The holder counts from before its request, so it never relies on a lease for longer
+ * than the row says.
+ */
 final class LeaseOperations {
 
     /** The part of the TTL by which a wait for the row may shorten a new lease. */

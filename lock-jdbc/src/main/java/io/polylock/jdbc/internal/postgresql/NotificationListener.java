@@ -25,6 +25,9 @@ import org.postgresql.PGNotification;
  * The connection on which a backend receives notifications, and its thread. It is opened for the first subscription, reopened after it
  * broke, and closed some seconds after the last subscription has ended. It is never in a transaction. It holds an advisory lock, so that
  * other sessions can detect that this client is gone. Thread-safe.
+ *
+ * <p>After 15 s without a notification the connection is closed if no subscription is left. Otherwise it is tested, and replaced if the
+ * server is silent or read-only. Behind a proxy nothing listens, because the proxy may change the server process of a connection.
  */
 final class NotificationListener implements AutoCloseable {
 

@@ -15,7 +15,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.jdbi.v3.core.JdbiException;
 
-/** The connections of PostgreSQL. Thread-safe. */
+/**
+ * The connections of PostgreSQL. Thread-safe.
+ *
+ * <p>A statement that the server rolled back is repeated in a transaction, once for each {@link RetryStrategy}: in {@code READ COMMITTED}
+ * after a serialization failure or a deadlock, with the role of the login after a missing right, and as {@code READ WRITE} in a read-only
+ * session. If the server itself is read-only, the connection is closed instead.
+ */
 record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabilities) implements Dialect {
 
     @Override

@@ -15,7 +15,15 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Deletes the rows of locks that were unused for the retention, in small batches. Skips locked rows. Thread-safe. */
+/**
+ * Deletes the rows of locks that were unused for the retention, in small batches. Skips locked rows. Thread-safe.
+ *
+ * <ol>
+ *   <li>An acquire request starts a cleanup in the background if one is due: four times in a retention, and at least every 15 minutes.
+ *   <li>The cleanup goes through the table in the order of the names, one batch at a time.
+ *   <li>A client that closes before its first cleanup cleans for about 50 ms, after its last lock and from the first name.
+ * </ol>
+ */
 public final class IdleRowCleanup {
 
     private static final Duration LONGEST_PERIOD = Duration.ofMinutes(15);
