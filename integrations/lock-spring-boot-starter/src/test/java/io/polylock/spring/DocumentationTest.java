@@ -53,6 +53,8 @@ class DocumentationTest {
         String code = source.substring(start, source.indexOf("        // end\n", start));
 
         assertThat(page()).contains("<!-- snippet: spring -->\n```java\n" + code.indent(-8) + "```");
+        String firstMethod = code.substring(0, code.indexOf("\n\n")).indent(-8);
+        assertThat(Files.readString(ROOT.resolve("README.md"))).contains("```java\n" + firstMethod + "```");
     }
 
     @Test

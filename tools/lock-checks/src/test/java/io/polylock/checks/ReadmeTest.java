@@ -2,8 +2,8 @@
 package io.polylock.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -35,36 +36,43 @@ class ReadmeTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
 
-    private record Receipt(long token) {}
-
     private record Ledger(List<String> lines) {
         void append(String entry, long token) {
             lines.add(token + " " + entry);
         }
     }
 
-    private static Receipt transfer(Lease lease) {
-        return new Receipt(lease.fencingToken().orElseThrow());
-    }
-
     /** Must be equal to the code in the README. */
-    static Receipt useIt(Ledger ledger, String entry) throws InterruptedException {
+    static void useIt(Ledger ledger, String entry) throws InterruptedException {
         // snippet: readme
         try (LockManager locks = LockManager.open("redis://localhost:6379")) {
-            DistributedLock lock = locks.lock("orders/42").withTtl(Duration.ofSeconds(30));
-
-            try (Lease lease = lock.acquire(Duration.ofSeconds(5))) { // waits for at most 5 s
+            try (Lease lease = locks.lock("orders/42").acquire(Duration.ofSeconds(5))) { // waits for at most 5 s
                 ledger.append(entry, lease.fencingToken().orElseThrow());
             } // releases the lock
-
-            Receipt receipt = lock.call(Duration.ofSeconds(5), lease -> transfer(lease)); // acquires, runs, releases
-            // end
-            return receipt;
         }
+        // end
     }
 
     @Test
-    void timeInATestMovesAsTheReadmeSays() throws Exception {
+    void aLossInterruptsTheWorkerAsThePageOfUsageSays() throws Exception {
+        try (LockManager locks = LockManager.open("memory:usage")) {
+            Lease lease = locks.lock("a").withMaxHold(Duration.ofMillis(500)).acquire(Duration.ofSeconds(30));
+            interruptAtLoss(lease);
+
+            assertThatThrownBy(() -> new CountDownLatch(1).await(30, TimeUnit.SECONDS))
+                    .isInstanceOf(InterruptedException.class);
+        }
+    }
+
+    private static void interruptAtLoss(Lease lease) {
+        // snippet: lost
+        Thread worker = Thread.currentThread();
+        lease.onLost(cause -> worker.interrupt());
+        // end
+    }
+
+    @Test
+    void timeInATestMovesAsThePageOfUsageSays() throws Exception {
         // snippet: virtual
         VirtualClock clock = new VirtualClock();
         LockManager locks =
@@ -125,19 +133,16 @@ class ReadmeTest {
 
     @Test
     void theCodeInTheReadmeIsTheCodeThatCompiles() throws IOException {
-        List<String> longer = new ArrayList<>(compiled("readme"));
-        longer.add("}");
-        assertThat(written("README.md", "readme")).isEqualTo(longer);
-        assertThat(written("README.md", "virtual")).isEqualTo(compiled("virtual"));
+        assertThat(written("README.md", "readme")).isEqualTo(compiled("readme"));
+        assertThat(written("docs/usage.md", "virtual")).isEqualTo(compiled("virtual"));
+        assertThat(written("docs/usage.md", "lost")).isEqualTo(compiled("lost"));
         assertThat(written("docs/observing.md", "observing")).isEqualTo(compiled("observing"));
     }
 
     @Test
     void theKoreanReadmeHasTheSameCodeWithCommentsOfItsOwn() throws IOException {
-        for (String snippet : List.of("readme", "virtual")) {
-            assertThat(withoutComments(written("README.ko.md", snippet)))
-                    .isEqualTo(withoutComments(written("README.md", snippet)));
-        }
+        assertThat(withoutComments(written("README.ko.md", "readme")))
+                .isEqualTo(withoutComments(written("README.md", "readme")));
     }
 
     private static List<String> withoutComments(List<String> code) {
@@ -173,22 +178,33 @@ class ReadmeTest {
 
     @Test
     void everyLinkOfTheDocumentsLeadsSomewhere() throws IOException {
-        Pattern link = Pattern.compile("]\\(([^)#:]+)\\)");
+        Pattern link = Pattern.compile("]\\(([^)#:]*)(?:#([^)]+))?\\)");
         try (Stream<Path> documents = Files.walk(ROOT.resolve("docs"))) {
             List<Path> all = new ArrayList<>(
                     documents.filter(path -> path.toString().endsWith(".md")).toList());
-            for (String page : List.of("README.md", "README.ko.md", "CONTRIBUTING.md", "CHANGELOG.md")) {
+            for (String page : List.of("README.md", "README.ko.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md")) {
                 all.add(ROOT.resolve(page));
             }
             for (Path document : all) {
                 Matcher matcher = link.matcher(Files.readString(document));
                 while (matcher.find()) {
-                    assertThat(document.resolveSibling(matcher.group(1)))
-                            .as("link in %s", ROOT.relativize(document))
-                            .exists();
+                    String where = matcher.group() + " in " + ROOT.relativize(document);
+                    Path target = matcher.group(1).isEmpty() ? document : document.resolveSibling(matcher.group(1));
+                    assertThat(target).as(where).exists();
+                    if (matcher.group(2) != null) {
+                        assertThat(anchors(target)).as(where).contains(matcher.group(2));
+                    }
                 }
             }
         }
+    }
+
+    private static List<String> anchors(Path document) throws IOException {
+        return Files.readAllLines(document).stream()
+                .filter(line -> line.matches("#+ .*"))
+                .map(heading -> heading.replaceFirst("#+ ", "").toLowerCase(Locale.ROOT))
+                .map(heading -> heading.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-'))
+                .toList();
     }
 
     private static List<String> lines(String file) throws IOException {
