@@ -51,14 +51,14 @@ abstract class LeaderRules extends WaitingRuleGroup {
         LockManager other = environment().manager();
         String name = environment().newLockName();
         Duration ttl = time().renewedTtl();
-        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        CompletableFuture<Lease> started = new CompletableFuture<>();
         CompletableFuture<Boolean> heldAtInterrupt = new CompletableFuture<>();
         Leadership first = environment()
                 .manager(backend)
                 .lock(name)
                 .withTtl(ttl)
                 .lead(lease -> {
-                    started.complete(true);
+                    started.complete(lease);
                     awaitInterrupt();
                     heldAtInterrupt.complete(lease.isHeld());
                 });
@@ -67,6 +67,9 @@ abstract class LeaderRules extends WaitingRuleGroup {
         backend.onRenew = FaultyBackend.Fault.LOSE_REQUEST;
         backend.onAcquire = FaultyBackend.Fault.UNREACHABLE;
         backend.onRelease = FaultyBackend.Fault.UNREACHABLE;
+        if (started.join().remaining().compareTo(ttl.multipliedBy(7).dividedBy(10)) < 0) {
+            throw new TooLateException("the term could have ended without a failed renewal");
+        }
         CompletableFuture<Succession> succession = new CompletableFuture<>();
         other.lock(name).withTtl(TestTime.LONG_TTL).lead(lease -> {
             boolean interrupted = heldAtInterrupt.isDone();
