@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.polylock.DistributedLock;
 import io.polylock.Leadership;
+import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;

@@ -22,7 +22,7 @@ final class LeaderMutants {
     static List<Mutant> all() {
         return List.of(
                 betweenEngineAndBackend(
-                        "E11",
+                        "LM1",
                         "lets a leader go on although its renewals get no answer",
                         "LEA-1",
                         backend -> new DelegatingBackend(backend) {
@@ -36,13 +36,13 @@ final class LeaderMutants {
                             }
                         }),
                 ofEngine(
-                        "E12",
+                        "LM2",
                         "interrupts a leader only when its lease is lost",
                         "LEA-1",
                         (backend, options, store) ->
                                 LockManager.of(backend, options.withClock(withoutTermTimer(options.clock())))),
                 betweenEngineAndBackend(
-                        "E13",
+                        "LM3",
                         "sends no request of a candidate after the store has refused one",
                         "LEA-2",
                         backend -> new DelegatingBackend(backend) {
@@ -61,12 +61,12 @@ final class LeaderMutants {
                             }
                         }),
                 ofEngine(
-                        "E14",
+                        "LM4",
                         "does not wait for the task when a leader is closed",
                         "LEA-3",
                         (backend, options, store) -> LockManager.of(backend, options.withCloseGrace(Duration.ZERO))),
                 betweenEngineAndBackend(
-                        "E15",
+                        "LM5",
                         "leaves the lock of a closed leader to its TTL",
                         "LEA-3",
                         backend -> new DelegatingBackend(backend) {
@@ -76,7 +76,7 @@ final class LeaderMutants {
                             }
                         }),
                 ofEngine(
-                        "E16",
+                        "LM6",
                         "stands again 10 ms after a term",
                         "LEA-4",
                         (backend, options, store) ->

@@ -26,7 +26,7 @@ final class PermitMutants {
     static List<Mutant> all() {
         return List.of(
                 betweenEngineAndBackend(
-                        "E01",
+                        "PM1",
                         "counts the permits after the first for each manager separately",
                         "PER-1",
                         backend -> new RenamingBackend(
@@ -35,21 +35,21 @@ final class PermitMutants {
                                         ? name.value() + System.identityHashCode(backend)
                                         : name.value())),
                 betweenEngineAndBackend(
-                        "E02", "renews only the first permit", "PER-2", backend -> new DelegatingBackend(backend) {
+                        "PM2", "renews only the first permit", "PER-2", backend -> new DelegatingBackend(backend) {
                             @Override
                             public Ownership renew(LockRequest request) {
                                 return isFurtherPermit(request.name()) ? Ownership.HELD : super.renew(request);
                             }
                         }),
                 betweenEngineAndBackend(
-                        "E03", "gives permits no TTL", "PER-2", backend -> new DelegatingBackend(backend) {
+                        "PM3", "gives permits no TTL", "PER-2", backend -> new DelegatingBackend(backend) {
                             @Override
                             public Acquisition tryAcquire(LockRequest request) {
                                 return super.tryAcquire(request.withTtl(Duration.ofDays(365)));
                             }
                         }),
                 ofEngine(
-                        "E04",
+                        "PM4",
                         "frees a permit with each release, whoever holds it",
                         "PER-3",
                         (backend, options, store) -> {
@@ -65,7 +65,7 @@ final class PermitMutants {
                                     options);
                         }),
                 betweenEngineAndBackend(
-                        "E05",
+                        "PM5",
                         "keeps a permit whose grant got no answer",
                         "PER-4",
                         backend -> new DelegatingBackend(backend) {
@@ -84,7 +84,7 @@ final class PermitMutants {
                             }
                         }),
                 betweenEngineAndBackend(
-                        "E06",
+                        "PM6",
                         "notices only the releases of the first permit",
                         "PER-5",
                         backend -> new DelegatingBackend(backend) {
@@ -97,7 +97,7 @@ final class PermitMutants {
                             }
                         }),
                 ofEngine(
-                        "E07",
+                        "PM7",
                         "stores a lock without permits under another name than permit 1",
                         "PER-6",
                         (backend, options, store) -> LockManager.of(
