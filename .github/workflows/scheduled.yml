@@ -57,7 +57,7 @@ jobs:
       - if: matrix.package
         uses: mamba-org/setup-micromamba@v2
       - if: matrix.package
-        run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge '${{ matrix.package }}'
+        run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge tzdata '${{ matrix.package }}'
       - run: echo "${{ matrix.setting }}" >>"$GITHUB_ENV"
       - run: >-
           mvn -B -ntp verify -pl lock-redis-simple,lock-redisson,lock-jdbc -am -Dtest=none -Dit.test=${{ matrix.tests }}

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -23,6 +24,15 @@ final class RedisBinary {
     /** The command: a path, or a name on the PATH. */
     static String command() {
         return Setting.REDIS_BINARY.value().orElseGet(RedisBinary::bundled);
+    }
+
+    /** Returns whether the configured executable is Redis 6. */
+    static boolean isVersion6() {
+        return Setting.REDIS_BINARY
+                .value()
+                .filter(binary ->
+                        Command.run(List.of(binary, "--version"), Path.of(".")).contains(" v=6."))
+                .isPresent();
     }
 
     /**

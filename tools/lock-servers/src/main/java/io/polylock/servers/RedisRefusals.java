@@ -40,8 +40,10 @@ final class RedisRefusals {
 
     /** Adds the options that a server needs for these states. */
     static RedisServerOptions enabling(RedisServerOptions options) {
-        return RedisAdmin.permitting(options)
-                .withConfigLine("enable-debug-command yes")
+        // Redis 6 always has the command DEBUG, and refuses the directive.
+        RedisServerOptions withDebug =
+                RedisBinary.isVersion6() ? options : options.withConfigLine("enable-debug-command yes");
+        return RedisAdmin.permitting(withDebug)
                 // while it loads, the server answers clients after so many bytes: about one key
                 .withConfigLine("loading-process-events-interval-bytes 1024")
                 .withConfigLine("rdbcompression no");
