@@ -76,6 +76,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
                     """
                     CREATE ROLE polylock LOGIN;
                     CREATE DATABASE polylock OWNER polylock;
+                    SET password_encryption = 'scram-sha-256';
                     ALTER ROLE postgres PASSWORD '%s';
                     """
                             .formatted(password));

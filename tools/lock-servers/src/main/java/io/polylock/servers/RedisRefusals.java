@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** Puts a Redis server into states in which it answers, but rejects the requests of a lock. Not thread-safe. */
 final class RedisRefusals {
@@ -25,6 +27,10 @@ final class RedisRefusals {
               redis.call('set', i, string.rep('x', 1024))
             end
             """;
+
+    /** Redis 6 lacks the settings that keep it loading, and does not apply min-replicas-to-write to scripts. */
+    private static final Set<String> NOT_IN_VERSION_6 = Set.of("still loading", "too few replicas");
+
     private static final String FILLED_DATABASE = "15";
     private static final String PORT_OF_NOBODY = "1";
 
@@ -40,25 +46,28 @@ final class RedisRefusals {
 
     /** Adds the options that a server needs for these states. */
     static RedisServerOptions enabling(RedisServerOptions options) {
-        // Redis 6 always has the command DEBUG, and refuses the directive.
-        RedisServerOptions withDebug =
-                RedisBinary.isVersion6() ? options : options.withConfigLine("enable-debug-command yes");
-        return RedisAdmin.permitting(withDebug)
+        if (RedisBinary.isVersion6()) {
+            return RedisAdmin.permitting(options);
+        }
+        return RedisAdmin.permitting(options)
+                .withConfigLine("enable-debug-command yes")
                 // while it loads, the server answers clients after so many bytes: about one key
                 .withConfigLine("loading-process-events-interval-bytes 1024")
                 .withConfigLine("rdbcompression no");
     }
 
     List<Intervention> all() {
-        return List.of(
-                state("a read-only replica", this::becomeReplica),
-                state("a replica without a connection to its master", this::becomeDisconnectedReplica),
-                state("too few replicas", () -> admin.configure("min-replicas-to-write", "1")),
-                state("out of memory", () -> admin.configure("maxmemory", "1")),
-                state("unable to save its data", this::failToSave),
-                state("still loading", this::load),
-                state("a user without permission", () -> setUser(List.of("-@all", "+@connection"))),
-                state("a password that the client does not have", this::requirePassword));
+        return Stream.of(
+                        state("a read-only replica", this::becomeReplica),
+                        state("a replica without a connection to its master", this::becomeDisconnectedReplica),
+                        state("too few replicas", () -> admin.configure("min-replicas-to-write", "1")),
+                        state("out of memory", () -> admin.configure("maxmemory", "1")),
+                        state("unable to save its data", this::failToSave),
+                        state("still loading", this::load),
+                        state("a user without permission", () -> setUser(List.of("-@all", "+@connection"))),
+                        state("a password that the client does not have", this::requirePassword))
+                .filter(state -> !(NOT_IN_VERSION_6.contains(state.what()) && RedisBinary.isVersion6()))
+                .toList();
     }
 
     /** Ends all states. */
