@@ -67,8 +67,7 @@ public final class Candidates {
         long startNanos = clock.nanoTime();
         Optional<Candidate> caller = all.stream().filter(Candidate::isCaller).findAny();
         all.forEach(Candidate::stop);
-        // A task that closes the manager gets its interrupt afterwards, because it would end the grace of all other
-        // holders.
+        // A task that closes the manager gets its interrupt afterwards, because it would end the grace of all holders.
         caller.ifPresent(own -> {
             boolean unused = Thread.interrupted();
             own.leaveToTtl();

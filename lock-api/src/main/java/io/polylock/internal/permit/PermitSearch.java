@@ -136,9 +136,9 @@ final class PermitSearch {
     }
 
     private List<RenewResult> renewAll(List<Slot> slots, Duration limit) throws InterruptedException {
-        OwnerToken unused = OwnerToken.random();
+        OwnerToken newOwner = OwnerToken.random();
         List<LockRequest> requests = slots.stream()
-                .map(slot -> new LockRequest(slot.storedName(), unused, "", options.requestTtl(), limit))
+                .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), limit))
                 .toList();
         try {
             return context.batchRenewal().orElseThrow().renewAll(requests);
