@@ -34,7 +34,7 @@ class SurroundingsIT {
             (
                 exec >>"$REPORT" 2>&1
                 printf 'argument %q\\n' "$0" "$@"
-                grep -azvE '^(POLYLOCK_(NAME|TOKEN|RUN)|_)=' /proc/$$/environ | tr '\\0' '\\n'
+                grep -azvE '^(POLYLOCK_(NAME|TOKEN|PERMIT|RUN)|_)=' /proc/$$/environ | tr '\\0' '\\n'
                 for file in /proc/$$/cwd /proc/$$/fd/*; do echo "${file##*/} $(readlink "$file" | sed 's/:.*//')"; done
                 grep -E '^(Umask|Uid|Gid|Groups|NSpgid|NSsid|SigIgn|SigBlk)' /proc/self/status
                 cat /proc/$$/limits
