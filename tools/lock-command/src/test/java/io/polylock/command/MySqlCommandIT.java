@@ -55,7 +55,7 @@ class MySqlCommandIT {
             String token = used.out().lines().findFirst().orElseThrow().substring("token ".length());
             assertThat(used.out()).containsPattern("job +\\S+ +" + token + " ").contains("lock 'job' is free now");
             assertThat(Files.readAllLines(directory.resolve("inside")))
-                    .filteredOn(line -> !line.matches("(POLYLOCK_(NAME|TOKEN|RUN)|_|SHLVL)=.*"))
+                    .filteredOn(line -> !line.matches("(POLYLOCK_(NAME|TOKEN|PERMIT|RUN)|_|SHLVL)=.*"))
                     .isSubsetOf(Files.readAllLines(directory.resolve("outside")));
         }
     }
