@@ -10,6 +10,7 @@ import io.polylock.spi.SplitPhase.Pending;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The renewal or release of one lease on all nodes, and the count of their answers. The lease is held if a majority still held
@@ -17,7 +18,7 @@ import java.util.Optional;
  * time.
  *
  * <p>A renewal does not acquire the lock again on a node that has lost it. A lease that turns out to be lost is released on the nodes that
- * have just renewed it.
+ * may have renewed it.
  */
 final class OwnershipCount implements Fanout.Request<Ownership> {
 
@@ -94,8 +95,8 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
 
     /**
      * Returns the result, and releases in the background what may be left of the lease: after a release the nodes that may have
-     * missed it, and after the renewal of a lost lease the nodes that renewed it, because they would stay locked until the TTL
-     * ends.
+     * missed it, and after the renewal of a lost lease the nodes that may have renewed it, because they would stay locked
+     * until the TTL ends. A renewal that arrives after this release finds no record.
      *
      * @throws LockBackendException if neither side has a majority; the caller then repeats the request
      */
@@ -104,7 +105,9 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
         if (operation == Operation.RELEASE) {
             unknown.forEach(node -> node.releaseInBackground(request));
         } else if (ownership != Ownership.HELD) {
-            holding.forEach(node -> node.releaseInBackground(request));
+            Stream.of(holding, pending, unknown)
+                    .flatMap(List::stream)
+                    .forEach(node -> node.releaseInBackground(request));
         }
         return ownership;
     }

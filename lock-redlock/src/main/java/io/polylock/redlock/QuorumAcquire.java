@@ -36,7 +36,7 @@ import java.util.OptionalLong;
  * if a majority answered and a node has seen another owner, and otherwise unavailable.
  *
  * <p>Votes that are split among several clients count as contention. The remaining time of a contended lock is the time until enough nodes
- * are free for a majority.
+ * are free for a majority, if the answers show it.
  *
  * <p>In a hand-over the lock of the giver counts as free, provided that a majority says that the giver held it. The giver has lost the
  * lock only if so many nodes deny this that no majority is left. Otherwise the attempt fails with an exception, and the lock is freed in
@@ -140,7 +140,7 @@ final class QuorumAcquire {
             case ONE_STORE_TWICE -> throw oneStoreTwice();
             case UNAVAILABLE, OPEN -> throw unavailable();
             case GIVER_IS_NOT_OWNER -> new Acquisition.Contended(Optional.empty());
-            case CONTENDED -> new Acquisition.Contended(decision.freeIn());
+            case CONTENDED -> new Acquisition.Contended(decision.freeIn(options.nodeDeadline()));
             case JOINED -> contendedOrUnconfirmed();
         };
     }

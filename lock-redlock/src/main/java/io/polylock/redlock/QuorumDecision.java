@@ -7,7 +7,6 @@ import io.polylock.spi.Vote.Joined.Before;
 import io.polylock.spi.Vote.Refused.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -155,12 +154,22 @@ final class QuorumDecision {
         return sameStore;
     }
 
-    /** The time until a majority can be free; empty if it is unknown. */
-    Optional<Duration> freeIn() {
-        List<Duration> all = new ArrayList<>(freeIn);
-        granted.forEach(node -> all.add(Duration.ZERO));
-        all.sort(Comparator.naturalOrder());
-        return all.size() < rules.majority() ? Optional.empty() : Optional.of(all.get(rules.majority() - 1));
+    /**
+     * The time until a majority can be free, after {@link Verdict#CONTENDED}. It is empty if it depends on nodes that have not
+     * answered or do not count, because the records of a minority may belong to a former owner and have any TTL.
+     *
+     * @param tolerance the largest difference between the records of one holder
+     */
+    Optional<Duration> freeIn(Duration tolerance) {
+        int mustExpireIfOthersAreFree = Math.max(1, contended - (rules.nodes - rules.majority()));
+        int mustExpireIfOthersAreTaken = rules.majority() - counted;
+        if (freeIn.size() < mustExpireIfOthersAreTaken) {
+            return Optional.empty();
+        }
+        List<Duration> shortestFirst = freeIn.stream().sorted().toList();
+        Duration earliest = shortestFirst.get(mustExpireIfOthersAreFree - 1);
+        Duration latest = shortestFirst.get(mustExpireIfOthersAreTaken - 1);
+        return latest.minus(earliest).compareTo(tolerance) <= 0 ? Optional.of(earliest) : Optional.empty();
     }
 
     /** True if a node has granted the lock to this attempt, also if its vote does not count. */

@@ -514,4 +514,65 @@ class FaultyNodesTest {
 
         assertThat(events).containsExactly("clocks PT0.05S", "clocks PT0.05S");
     }
+
+    /** Nodes 0 and 1 still have the record of a former owner, and nodes 3 and 4, which the holder has, answer late. */
+    @Test
+    void theRecordsOfAMinorityAreNotReportedAsTheTtlOfTheHolder() {
+        for (int node : List.of(3, 4)) {
+            interceptors.put(node, hangsIn("join"));
+        }
+        RedlockBackend backend = quorum(5, Duration.ofSeconds(10), LockClock.system());
+        lockNodes(request("orders").withTtl(Duration.ofMinutes(2)), 0, 1);
+        lockNodes(request("orders").withTtl(Duration.ofMinutes(1)), 2, 3, 4);
+
+        assertThat(backend.tryAcquire(request("orders").withAnswerWithin(LIMIT)))
+                .isEqualTo(new Acquisition.Contended(Optional.empty()));
+    }
+
+    @Test
+    void aLostLeaseIsReleasedOnANodeWhoseRenewalIsLate() {
+        interceptors.put(2, hangsIn("renew"));
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        LockRequest lost = leaseThatIsLeftOnNode(2);
+
+        assertThat(backend.renew(lost)).isEqualTo(Ownership.ABSENT);
+        end.countDown();
+
+        eventually("the node is released", () -> !isLocked(2, "lost"));
+    }
+
+    @Test
+    void aLostLeaseOfABatchIsReleasedOnANodeWhoseRenewalIsLate() {
+        interceptors.put(2, hangsIn("renewAll"));
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        LockRequest lost = leaseThatIsLeftOnNode(2);
+
+        assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(List.of(lost)))
+                .containsExactly(new RenewResult.Answered(Ownership.ABSENT));
+        end.countDown();
+
+        eventually("the node is released", () -> !isLocked(2, "lost"));
+    }
+
+    /** The TTL outlasts the wait of the test, so that only a release can free the node. */
+    private LockRequest leaseThatIsLeftOnNode(int node) {
+        LockRequest lost = request("lost").withTtl(LIMIT.multipliedBy(2)).withAnswerWithin(LIMIT);
+        lockNodes(lost, node);
+        return lost;
+    }
+
+    private void lockNodes(LockRequest request, int... nodes) {
+        for (int node : nodes) {
+            assertThat(MemoryLockBackend.of(stores.get(node)).tryAcquire(request))
+                    .isInstanceOf(Acquisition.Granted.class);
+        }
+    }
+
+    private Interceptor hangsIn(String hangingOperation) {
+        return (operation, bound) -> {
+            if (operation.equals(hangingOperation)) {
+                hang();
+            }
+        };
+    }
 }

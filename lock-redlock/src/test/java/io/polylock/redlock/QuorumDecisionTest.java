@@ -13,11 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class QuorumDecisionTest {
 
     private static final Duration QUARANTINE = Duration.ofSeconds(61);
     private static final Duration SKEW = Duration.ofSeconds(1);
+    private static final Duration TOLERANCE = Duration.ofSeconds(1);
     private static final long NOW = 1_000_000_000L;
 
     private static QuorumDecision ofFive() {
@@ -85,7 +88,9 @@ class QuorumDecisionTest {
         decision.silent();
 
         assertThat(decision.verdict()).isEqualTo(Verdict.CONTENDED);
-        assertThat(decision.freeIn()).as("the time until three nodes are free").contains(Duration.ofSeconds(5));
+        assertThat(decision.freeIn(TOLERANCE))
+                .as("the time until three nodes are free")
+                .contains(Duration.ofSeconds(5));
     }
 
     @Test
@@ -97,7 +102,44 @@ class QuorumDecisionTest {
         }
 
         assertThat(decision.verdict()).isEqualTo(Verdict.CONTENDED);
-        assertThat(decision.freeIn()).contains(Duration.ofSeconds(9));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "60 60 60 120 120, 60",
+        "60 60 60 120, 60",
+        "60 61 61, 60",
+        "3 60 60 60, 60",
+        "free free 60 60 120, 60",
+        "free free 60 60, 60",
+        "new new free 60 60, 60",
+        "endless endless 60 60 60, 60",
+        "60 60 120 120, unknown",
+        "60 120 120, unknown",
+        "3 60 60, unknown",
+        "free 60 120, unknown",
+        "endless 60 60, unknown",
+        "endless endless endless 60 60, unknown"
+    })
+    void theRemainingTimeIsReportedOnlyIfMissingAnswersCannotChangeIt(String answers, String seconds) {
+        QuorumDecision decision = ofFive();
+        List<String> nodes = List.of(answers.split(" "));
+        for (int node = 0; node < 5; node++) {
+            String answer = node < nodes.size() ? nodes.get(node) : "silent";
+            switch (answer) {
+                case "silent" -> decision.silent();
+                case "free" -> decision.joined(node, joined(node, NOW));
+                case "new" -> decision.joined(node, new Joined(NOW, "memory " + node, Duration.ZERO, NOW, Before.FREE));
+                case "endless" -> decision.contended(Optional.empty());
+                default -> decision.contended(Optional.of(Duration.ofSeconds(Long.parseLong(answer))));
+            }
+        }
+
+        assertThat(decision.verdict()).isEqualTo(Verdict.CONTENDED);
+        assertThat(decision.freeIn(TOLERANCE)
+                        .map(left -> String.valueOf(left.toSeconds()))
+                        .orElse("unknown"))
+                .isEqualTo(seconds);
     }
 
     @Test

@@ -260,7 +260,8 @@ abstract class RenewRules extends RuleGroup {
                     .freeIn()
                     .ifPresent(left -> assertTrue(
                             left.compareTo(successor.ttl().plusSeconds(1)) <= 0,
-                            "a late renewal extended the lock of its successor"));
+                            "after a late renewal, the lock of a successor with the TTL " + successor.ttl()
+                                    + " has a remaining TTL of " + left));
             assertHeld(other.release(successor));
         });
     }
