@@ -185,6 +185,20 @@ class PermitsTest {
     }
 
     @Test
+    void anInterruptedProbeKeepsTheFailureOfTheBackend() throws Exception {
+        takeByOtherClient(fixture, 10);
+        LockBackendException failure = ScriptedBackend.noAnswer();
+        backend.onRenewAll(request -> {
+            Thread.currentThread().interrupt();
+            throw failure;
+        });
+
+        assertThat(fixture.failureOf(() -> fixture.lock.withPermits(10).acquire(Duration.ofSeconds(1))))
+                .isInstanceOf(InterruptedException.class)
+                .hasSuppressedException(failure);
+    }
+
+    @Test
     void aSearchEndsAtTheDeadline() throws Exception {
         try (EngineFixture slow = EngineFixture.withoutFeature(BatchRenewal.class)) {
             takeByOtherClient(slow, 100);

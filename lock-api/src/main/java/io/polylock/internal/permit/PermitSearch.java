@@ -144,7 +144,10 @@ final class PermitSearch {
             return context.batchRenewal().orElseThrow().renewAll(requests);
         } catch (RuntimeException e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted during the request for lock '" + name + "'");
+                InterruptedException interrupted =
+                        new InterruptedException("interrupted during the request for lock '" + name + "'");
+                interrupted.addSuppressed(e);
+                throw interrupted;
             }
             throw e instanceof LockBackendException known
                     ? known
