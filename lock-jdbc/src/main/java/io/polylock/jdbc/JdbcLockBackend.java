@@ -46,7 +46,8 @@ public final class JdbcLockBackend implements LockBackend {
      * Uses a data source of the application and the table {@code polylock}: on PostgreSQL in the schema {@code public}, on MySQL and
      * MariaDB in the database of the connection. Does not connect.
      *
-     * @param dataSource usually a pool, which may have a single connection; stays open when the backend is closed
+     * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
+     *     least two connections
      */
     public static JdbcLockBackend of(DataSource dataSource) {
         return of(dataSource, JdbcOptions.DEFAULTS);
@@ -55,7 +56,8 @@ public final class JdbcLockBackend implements LockBackend {
     /**
      * Uses a data source of the application. Does not connect.
      *
-     * @param dataSource usually a pool, which may have a single connection; stays open when the backend is closed
+     * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
+     *     least two connections
      * @param options the name of the table
      * @throws IllegalArgumentException if it is a HikariCP pool whose URL balances the load between MySQL or MariaDB servers
      */
