@@ -10,7 +10,7 @@ import io.polylock.spi.SplitPhase.Pending;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The renewal or release of one lease on all nodes, and the count of their answers. The lease is held if a majority still held
@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * time.
  *
  * <p>A renewal does not acquire the lock again on a node that has lost it. A lease that turns out to be lost is released on the nodes that
- * may have renewed it.
+ * have just renewed it, also if their answer is late.
  */
 final class OwnershipCount implements Fanout.Request<Ownership> {
 
@@ -34,6 +34,10 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
     private final List<QuorumNode> unknown = new ArrayList<>();
     private final List<QuorumNode> holding = new ArrayList<>();
     private final List<QuorumNode> pending = new ArrayList<>();
+
+    /** Completed if a renewal finds the lease lost. The threads that read late answers use it too. */
+    private final CompletableFuture<Void> lost = new CompletableFuture<>();
+
     private int absent;
     private int others;
 
@@ -76,6 +80,8 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
     public void answeredLate(QuorumNode node, Optional<Ownership> answer) {
         if (operation == Operation.RELEASE && answer.isEmpty()) {
             node.releaseInBackground(request);
+        } else if (operation == Operation.RENEW && answer.equals(Optional.of(Ownership.HELD))) {
+            Object unused = lost.thenRun(() -> node.releaseInBackground(request));
         }
     }
 
@@ -95,8 +101,8 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
 
     /**
      * Returns the result, and releases in the background what may be left of the lease: after a release the nodes that may have
-     * missed it, and after the renewal of a lost lease the nodes that may have renewed it, because they would stay locked
-     * until the TTL ends. A renewal that arrives after this release finds no record.
+     * missed it, and after the renewal of a lost lease the nodes that renewed it, because they would stay locked until the TTL
+     * ends.
      *
      * @throws LockBackendException if neither side has a majority; the caller then repeats the request
      */
@@ -105,9 +111,8 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
         if (operation == Operation.RELEASE) {
             unknown.forEach(node -> node.releaseInBackground(request));
         } else if (ownership != Ownership.HELD) {
-            Stream.of(holding, pending, unknown)
-                    .flatMap(List::stream)
-                    .forEach(node -> node.releaseInBackground(request));
+            holding.forEach(node -> node.releaseInBackground(request));
+            lost.complete(null);
         }
         return ownership;
     }

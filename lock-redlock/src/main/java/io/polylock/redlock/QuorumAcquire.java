@@ -140,6 +140,7 @@ final class QuorumAcquire {
             case ONE_STORE_TWICE -> throw oneStoreTwice();
             case UNAVAILABLE, OPEN -> throw unavailable();
             case GIVER_IS_NOT_OWNER -> new Acquisition.Contended(Optional.empty());
+            // the nodes apply one grant or renewal within the node deadline
             case CONTENDED -> new Acquisition.Contended(decision.freeIn(options.nodeDeadline()));
             case JOINED -> contendedOrUnconfirmed();
         };

@@ -9,6 +9,7 @@ import io.polylock.spi.SplitPhase.Pending;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** Renews many leases with one request to each node. The answers are counted for each lease separately. Thread-safe. */
 final class QuorumBatchRenewal implements BatchRenewal {
@@ -87,6 +88,16 @@ final class QuorumBatchRenewal implements BatchRenewal {
         @Override
         public void failed(QuorumNode node, LockBackendException failure) {
             counts.forEach(count -> count.failed(node, failure));
+        }
+
+        @Override
+        public void answeredLate(QuorumNode node, Optional<List<RenewResult>> results) {
+            List<RenewResult> arrived = results.orElse(List.of());
+            for (int i = 0; i < arrived.size(); i++) {
+                if (arrived.get(i) instanceof RenewResult.Answered answered) {
+                    counts.get(i).answeredLate(node, Optional.of(answered.ownership()));
+                }
+            }
         }
 
         @Override

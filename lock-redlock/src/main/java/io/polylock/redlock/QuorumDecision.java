@@ -155,21 +155,23 @@ final class QuorumDecision {
     }
 
     /**
-     * The time until a majority can be free, after {@link Verdict#CONTENDED}. It is empty if it depends on nodes that have not
-     * answered or do not count, because the records of a minority may belong to a former owner and have any TTL.
+     * The time until a majority can be free, after {@link Verdict#CONTENDED}. The nodes that have not answered or do not count may
+     * be free or taken, which gives an earliest and a latest time. If these differ, a record may belong to a former owner, and
+     * the time is unknown.
      *
      * @param tolerance the largest difference between the records of one holder
      */
     Optional<Duration> freeIn(Duration tolerance) {
-        int mustExpireIfOthersAreFree = Math.max(1, contended - (rules.nodes - rules.majority()));
-        int mustExpireIfOthersAreTaken = rules.majority() - counted;
-        if (freeIn.size() < mustExpireIfOthersAreTaken) {
+        // With split votes, the next attempt has another result only after one record has expired.
+        int fewestToExpire = Math.max(1, contended - (rules.nodes - rules.majority()));
+        int mostToExpire = rules.majority() - counted;
+        if (freeIn.size() < mostToExpire) {
             return Optional.empty();
         }
-        List<Duration> shortestFirst = freeIn.stream().sorted().toList();
-        Duration earliest = shortestFirst.get(mustExpireIfOthersAreFree - 1);
-        Duration latest = shortestFirst.get(mustExpireIfOthersAreTaken - 1);
-        return latest.minus(earliest).compareTo(tolerance) <= 0 ? Optional.of(earliest) : Optional.empty();
+        List<Duration> candidates = freeIn.stream().sorted().toList().subList(fewestToExpire - 1, mostToExpire);
+        Duration spread = candidates.get(candidates.size() - 1).minus(candidates.get(0));
+        Duration median = candidates.get((candidates.size() - 1) / 2);
+        return spread.compareTo(tolerance) <= 0 ? Optional.of(median) : Optional.empty();
     }
 
     /** True if a node has granted the lock to this attempt, also if its vote does not count. */

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -541,17 +542,27 @@ class FaultyNodesTest {
         eventually("the node is released", () -> !isLocked(2, "lost"));
     }
 
+    /** A search for permits renews many locks with a new owner token, and must not cause a release for each. */
     @Test
-    void aLostLeaseOfABatchIsReleasedOnANodeWhoseRenewalIsLate() {
-        interceptors.put(2, hangsIn("renewAll"));
+    void aLateNodeReceivesReleasesOnlyForTheLostLeasesThatItRenewed() {
+        AtomicInteger releases = new AtomicInteger();
+        interceptors.put(2, (operation, bound) -> {
+            releases.addAndGet(operation.equals("release") ? 1 : 0);
+            hangsIn("renewAll").before(operation, bound);
+        });
         RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
-        LockRequest lost = leaseThatIsLeftOnNode(2);
+        List<LockRequest> batch = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            batch.add(request("never held " + i).withAnswerWithin(LIMIT));
+        }
+        batch.add(leaseThatIsLeftOnNode(2));
 
-        assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(List.of(lost)))
-                .containsExactly(new RenewResult.Answered(Ownership.ABSENT));
+        assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(batch))
+                .containsOnly(new RenewResult.Answered(Ownership.ABSENT));
         end.countDown();
 
         eventually("the node is released", () -> !isLocked(2, "lost"));
+        assertThat(releases).hasValue(1);
     }
 
     /** The TTL outlasts the wait of the test, so that only a release can free the node. */
