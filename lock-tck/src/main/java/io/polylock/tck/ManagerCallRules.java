@@ -174,8 +174,11 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
         assertAcquired(lock.tryAcquire()).close();
 
         LockRequest probe = environment().request(lock.name(), TestTime.LONG_TTL);
-        boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
-        assertFalse(free, "the lock is free before the end of its minimum hold");
+        for (Duration pause : List.of(Duration.ZERO, minHold.dividedBy(4))) {
+            time().elapse(pause); // a release in the background needs a moment
+            boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
+            assertFalse(free, "the lock is free before the end of its minimum hold");
+        }
         time().eventually("the lock is free after its minimum hold", TestTime.TIMEOUT, () -> environment()
                 .isFree(other, lock.name()));
         Duration kept = time().since(start);

@@ -60,6 +60,7 @@ abstract class RenewRules extends RuleGroup {
         assertTrue(
                 environment().isFree(backend, name),
                 "a lock that was renewed for " + ttl + " is still taken " + ExpiryRules.GRACE + " after its end");
+        time().requireWithin(renewed, ttl.plus(time().scaled(Duration.ofMillis(600))));
     }
 
     @Test
@@ -101,15 +102,7 @@ abstract class RenewRules extends RuleGroup {
     void ren3_doesNotRestoreAnEndedLock() {
         LockBackend backend = environment().backend();
         LockRequest expired = acquire(backend, environment().newLockName(), SHORT);
-        LockRequest justExpired = acquire(backend, environment().newLockName(), SHORT);
-        long ended = time().nanos() + SHORT.toNanos();
-        time().elapse(SHORT.plusMillis(20));
-        // an exception is also correct: a quorum may not know the owner while its nodes end the lock one after another
-        assertNotEquals(
-                Optional.of(Ownership.HELD),
-                ownershipIfAnswered(() -> backend.renew(justExpired)),
-                "a renewal 20 ms after the end of the TTL");
-        time().requireWithin(ended, time().scaled(SHORT));
+        assertNotRenewedJustAfterExpiry(backend);
         time().elapse(SHORT);
         assertEquals(
                 Ownership.ABSENT,
@@ -122,6 +115,26 @@ abstract class RenewRules extends RuleGroup {
         assertHeld(backend.release(released));
         assertEquals(Ownership.ABSENT, backend.renew(released));
         assertTrue(environment().isFree(backend, released.name().value()), "the renewal restored a released lock");
+    }
+
+    /** Takes another sample if a request was slow, because a short grace period has ended by then. */
+    private void assertNotRenewedJustAfterExpiry(LockBackend backend) {
+        for (int sample = 0; sample < 5; sample++) {
+            long start = time().nanos();
+            LockRequest justExpired = acquire(backend, environment().newLockName(), SHORT);
+            long ended = time().nanos() + SHORT.toNanos();
+            time().elapse(SHORT.plusMillis(20));
+            // an exception is also correct: a quorum may not know the owner while its nodes end the lock one after
+            // another
+            assertNotEquals(
+                    Optional.of(Ownership.HELD),
+                    ownershipIfAnswered(() -> backend.renew(justExpired)),
+                    "a renewal 20 ms after the end of the TTL");
+            time().requireWithin(ended, time().scaled(SHORT));
+            if (time().since(start).compareTo(SHORT.plusMillis(45)) < 0) {
+                return;
+            }
+        }
     }
 
     @Test

@@ -23,6 +23,9 @@ class StalledMutantsTest {
     /** Defects of the manager that have no effect after a stall, such as a deadlock of two calls. None is about safety. */
     private static final Set<String> NEUTRALISED = Set.of("A04", "C02", "F065", "M73");
 
+    /** The rules about holders, owners, expiry and tokens. A stall can still hide a defect that only delays a waiting call. */
+    private static final String SAFETY_RULES = "(EXC|EXP|REL|REN|FEN|HON|STO|MIN)-\\d+";
+
     private static final Duration LONGER_THAN_A_TTL = TestTime.TTL.plusMillis(50);
 
     /** Rules that wait for a request in real time, so that a virtual clock cannot end its stall. */
@@ -53,6 +56,21 @@ class StalledMutantsTest {
         List<MutantRun> runs = run(mutants, new Stall(step, LONGER_THAN_A_TTL));
 
         assertThat(runs).filteredOn(run -> run.verdict() != Verdict.KILLED).isEmpty();
+    }
+
+    /** Leaves out a defect that restores an expired lock for one TTL, which a longer stall outlasts. It has no second holder. */
+    @ParameterizedTest
+    @ValueSource(ints = {70, 450})
+    void mutantsOfSafetyRulesAreKilledAfterAStallAtALaterRequest(int millis) throws Exception {
+        for (int step = 5; step <= 12; step++) {
+            Stream<Mutant> mutants = MutantsTest.inMemory()
+                    .filter(mutant -> mutant.rule().matches(SAFETY_RULES) && !ONLY_LATE.contains(mutant.id()))
+                    .filter(mutant -> !mutant.id().equals("F050"));
+
+            List<MutantRun> runs = run(mutants, new Stall(step, Duration.ofMillis(millis)));
+
+            assertThat(runs).filteredOn(run -> run.verdict() != Verdict.KILLED).isEmpty();
+        }
     }
 
     @ParameterizedTest
