@@ -2,7 +2,7 @@
 
 /**
  * Starts real Redis, PostgreSQL, MariaDB and MySQL servers for tests, the demo and benchmarks, and breaks them on demand.
- * No released module depends on it.
+ * No backend or integration depends on it.
  */
 module io.polylock.servers {
     // has the redis-server binaries as resources; its classes are not used

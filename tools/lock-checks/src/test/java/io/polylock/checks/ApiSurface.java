@@ -4,6 +4,7 @@ package io.polylock.checks;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.polylock.micrometer.PolylockMetrics;
+import io.polylock.servers.LockServer;
 import io.polylock.shedlock.PolylockLockProvider;
 import io.polylock.spi.LockBackendFactory;
 import io.polylock.spring.Locked;
@@ -75,10 +76,14 @@ final class ApiSurface {
                         .filter(ApiSurface::isVisible);
     }
 
-    /** The modules of the test kit, the backends and the integrations, but not the tools. */
+    /** The modules of the test kit, the test servers, the backends and the integrations. */
     private static Set<ModuleReference> modules() {
         return Stream.concat(
-                        Stream.of(LockBackendTck.class, PolylockMetrics.class, PolylockLockProvider.class),
+                        Stream.of(
+                                LockBackendTck.class,
+                                LockServer.class,
+                                PolylockMetrics.class,
+                                PolylockLockProvider.class),
                         ServiceLoader.load(LockBackendFactory.class).stream().map(ServiceLoader.Provider::type))
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .map(location -> Path.of(URI.create(location.toString())))

@@ -25,7 +25,8 @@ import picocli.CommandLine.Spec;
             "  polylock release backup                takes a lock away from its holder",
             "",
             "MySQL and MariaDB need the jar of their JDBC driver in the directory drivers",
-            "next to the script polylock, or in the directory that POLYLOCK_DRIVERS names."
+            "next to the script polylock, or in the directory that POLYLOCK_DRIVERS names.",
+            "POLYLOCK_JAVA_OPTIONS has options for the JVM of polylock."
         },
         synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true,

@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
             "",
             "The lock is renewed while COMMAND runs. If it cannot be renewed, COMMAND is ended before another machine can get"
                     + " the lock. If an operator takes it away, COMMAND is ended at the next renewal. COMMAND gets the"
-                    + " lock's name, fencing token and permit in POLYLOCK_NAME, POLYLOCK_TOKEN and POLYLOCK_PERMIT. Options"
-                    + " after NAME belong to COMMAND. A DURATION is in seconds, or has a unit: 500ms, 10s, 5m, 2h."
+                    + " lock's name, fencing token and permit in POLYLOCK_NAME, POLYLOCK_TOKEN and POLYLOCK_PERMIT. POLYLOCK_RUN"
+                    + " marks its processes. Options after NAME belong to COMMAND. A DURATION is in seconds, or has a unit: 500ms, 10s, 5m, 2h."
         },
         optionListHeading = "%nOptions:%n",
         footerHeading = "%nExamples:%n",

@@ -3,6 +3,7 @@ package io.polylock.servers;
 
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
+import io.polylock.tck.FaultInjector.Intervention;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -69,6 +70,11 @@ public final class PostgresFaults extends DatabaseFaults {
     public static FaultInjector on(LockServer server, JdbcBackendUnderTest backend) {
         backend.createTable(server.url());
         return server instanceof PostgresServer own ? new PostgresFaults(own, backend) : FaultInjector.NONE;
+    }
+
+    /** The same as {@link #on(LockServer, JdbcBackendUnderTest)}, for classes that are compiled against this signature. */
+    public static FaultInjector on(LockServer server, PostgresBackendUnderTest backend) {
+        return on(server, (JdbcBackendUnderTest) backend);
     }
 
     @Override
