@@ -25,7 +25,7 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server pgbouncer
       - run: mvn -B -ntp verify ${{ matrix.arguments }}
 
   # The test kit on the oldest supported stores, on Valkey, and in containers.
