@@ -46,8 +46,7 @@ import org.redisson.connection.ConnectionsHolder;
 import org.redisson.connection.MasterSlaveEntry;
 
 /**
- * The only class besides {@link BrokenConnections} that uses Redisson's non-public API. {@code RedissonAssumptionsIT} fails if
- * a new version changes it. Thread-safe.
+ * Access to Redisson's non-public API. {@code RedissonAssumptionsIT} fails if a new version changes it. Thread-safe.
  */
 final class RedissonInternals {
 
