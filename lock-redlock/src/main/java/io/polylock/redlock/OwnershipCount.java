@@ -90,9 +90,10 @@ final class OwnershipCount implements Fanout.Request<Ownership> {
         failures.add(node, failure);
     }
 
+    /** Mixed answers can show that the lease is lost, but not yet whether another owner holds the lock. */
     @Override
     public boolean isDecided() {
-        return holding.size() >= quorum.majority() || isLost();
+        return Math.max(holding.size(), Math.max(absent, others)) >= quorum.majority();
     }
 
     private boolean isLost() {

@@ -242,7 +242,7 @@ final class QuorumAcquire {
 
         @Override
         public boolean isDecided() {
-            return decision.verdict() != Verdict.OPEN;
+            return decision.isJoinDecided();
         }
 
         @Override

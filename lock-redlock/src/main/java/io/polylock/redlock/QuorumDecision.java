@@ -126,7 +126,6 @@ final class QuorumDecision {
     }
 
     Verdict verdict() {
-        int open = rules.nodes - counted - quarantined - contended - silent;
         int majority = rules.majority();
         if (!sameStore.isEmpty()) {
             return Verdict.ONE_STORE_TWICE;
@@ -143,10 +142,27 @@ final class QuorumDecision {
         if (purpose == Purpose.HAND_OVER && rules.nodes - contended - (counted - fromGiver) < majority) {
             return Verdict.GIVER_IS_NOT_OWNER;
         }
-        if (open > 0) {
+        if (open() > 0) {
             return Verdict.OPEN;
         }
         return purpose == Purpose.ACQUIRE ? Verdict.CONTENDED : Verdict.UNAVAILABLE;
+    }
+
+    /**
+     * True if further votes cannot change the result. A repeated request gets the token of the first one only from the majority
+     * that confirmed it, which may answer later than another majority.
+     */
+    boolean isJoinDecided() {
+        if (verdict() != Verdict.JOINED) {
+            return verdict() != Verdict.OPEN;
+        }
+        int sameToken = TokenPlan.largestRepetition(votes).size();
+        return sameToken == 0 || sameToken >= rules.majority() || sameToken + open() < rules.majority();
+    }
+
+    /** How many nodes may still answer. */
+    private int open() {
+        return rules.nodes - counted - quarantined - contended - silent;
     }
 
     /** The numbers of the two nodes that are one store; empty if all differ. */

@@ -4,13 +4,11 @@ package io.polylock.redlock;
 import io.polylock.redlock.QuorumDecision.Rules;
 import io.polylock.spi.Vote.Joined;
 import io.polylock.spi.Vote.Joined.Before;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Map.Entry;
-import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The fencing token of an attempt, and the nodes that have to confirm it. They are the nodes whose tokens it was computed from.
@@ -35,22 +33,21 @@ record TokenPlan(long token, List<Integer> targets) {
      * @param votes the vote of each node that counts, by its number
      */
     static TokenPlan of(Map<Integer, Joined> votes, Rules rules) {
-        return repeated(votes, rules).orElseGet(() -> next(votes, rules));
+        List<Entry<Integer, Joined>> repetition = largestRepetition(votes);
+        return repetition.size() >= rules.majority()
+                ? of(repetition.get(0).getValue().token(), repetition)
+                : next(votes, rules);
     }
 
-    private static Optional<TokenPlan> repeated(Map<Integer, Joined> votes, Rules rules) {
-        Map<Long, List<Integer>> nodesByToken = new HashMap<>();
-        votes.forEach((node, vote) -> {
-            if (vote.before() == Before.OWN) {
-                nodesByToken
-                        .computeIfAbsent(vote.token(), absent -> new ArrayList<>())
-                        .add(node);
-            }
-        });
-        return nodesByToken.entrySet().stream()
-                .filter(each -> each.getValue().size() >= rules.majority())
-                .findFirst()
-                .map(each -> of(each.getKey(), each.getValue()));
+    /** The largest group of nodes that had already granted the lock to this owner with one and the same token. */
+    static List<Entry<Integer, Joined>> largestRepetition(Map<Integer, Joined> votes) {
+        return votes.entrySet().stream()
+                .filter(each -> each.getValue().before() == Before.OWN)
+                .collect(Collectors.groupingBy(each -> each.getValue().token()))
+                .values()
+                .stream()
+                .max(Comparator.comparingInt(List::size))
+                .orElse(List.of());
     }
 
     private static TokenPlan next(Map<Integer, Joined> votes, Rules rules) {
@@ -65,11 +62,11 @@ record TokenPlan(long token, List<Integer> targets) {
         if (!isConfirmable(read, rules)) {
             read = byToken;
         }
-        return of(nextToken(read), read.stream().map(Entry::getKey).toList());
+        return of(nextToken(read), read);
     }
 
-    private static TokenPlan of(long token, List<Integer> nodes) {
-        return new TokenPlan(token, nodes.stream().sorted().toList());
+    private static TokenPlan of(long token, List<Entry<Integer, Joined>> votes) {
+        return new TokenPlan(token, votes.stream().map(Entry::getKey).sorted().toList());
     }
 
     private static long nextToken(List<Entry<Integer, Joined>> byToken) {

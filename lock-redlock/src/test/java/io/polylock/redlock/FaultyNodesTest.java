@@ -45,6 +45,9 @@ class FaultyNodesTest {
     /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    /** The delay of a slow node: longer than the backend waits for an answer that it does not need. */
+    private static final Duration SLOW_ANSWER = Duration.ofMillis(300);
+
     private static final Interceptor NO_FAULT = (operation, bound) -> {};
 
     private final VirtualClock clock = new VirtualClock();
@@ -528,6 +531,42 @@ class FaultyNodesTest {
 
         assertThat(backend.tryAcquire(request("orders").withAnswerWithin(LIMIT)))
                 .isEqualTo(new Acquisition.Contended(Optional.empty()));
+    }
+
+    /** Nodes 0 and 1 confirm the token. The first answers to the repeated request come from nodes 1 and 2. */
+    @Test
+    void aRepeatedRequestWaitsForTheNodesThatConfirmedItsToken() {
+        AtomicInteger joinsOfNode0 = new AtomicInteger();
+        interceptors.put(0, (operation, bound) -> {
+            if (operation.equals("join") && joinsOfNode0.incrementAndGet() == 2) {
+                LockSupport.parkNanos(SLOW_ANSWER.toNanos());
+            }
+        });
+        AtomicInteger joinsOfNode2 = new AtomicInteger();
+        interceptors.put(2, (operation, bound) -> {
+            if (operation.equals("join") && joinsOfNode2.incrementAndGet() == 1) {
+                hang();
+            }
+        });
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        LockRequest request = request("orders").withAnswerWithin(LIMIT);
+        Acquisition first = backend.tryAcquire(request);
+
+        assertThat(first).isInstanceOf(Acquisition.Granted.class).isEqualTo(backend.tryAcquire(request));
+    }
+
+    /** The holder has nodes 0 and 1. The first answers come from nodes 1 and 2, which disagree. */
+    @Test
+    void aRenewalWaitsForTheNodesThatShowAnotherOwner() {
+        interceptors.put(0, (operation, bound) -> {
+            if (operation.equals("renew")) {
+                LockSupport.parkNanos(SLOW_ANSWER.toNanos());
+            }
+        });
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        lockNodes(request("orders"), 0, 1);
+
+        assertThat(backend.renew(request("orders").withAnswerWithin(LIMIT))).isEqualTo(Ownership.OTHER_OWNER);
     }
 
     @Test
