@@ -50,6 +50,15 @@ final class HolderCount {
         return reports.size() >= quorum.majority();
     }
 
+    /** The owners that hold the lock on any node. */
+    List<String> ownerHints() {
+        return reports.values().stream()
+                .flatMap(Optional::stream)
+                .map(Holder::ownerHint)
+                .distinct()
+                .toList();
+    }
+
     List<QuorumNode> reportingNodes() {
         return quorum.nodes().stream().filter(reports::containsKey).toList();
     }

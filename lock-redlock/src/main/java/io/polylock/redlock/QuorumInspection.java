@@ -70,9 +70,32 @@ final class QuorumInspection implements Inspection {
         }
     }
 
+    /**
+     * Revokes only from the owners that the nodes have shown. A revocation from any holder could arrive late at a node that a
+     * successor has taken, and leave the successor without a majority.
+     */
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
-        return revokeOnAllNodes(name, answerWithin, (node, left) -> node.revoke(name, left));
+        Deadline deadline = Deadline.in(answerWithin);
+        HolderCount shown =
+                query(deadline.share(2, Duration.ZERO), new NodeFailures(), (node, left) -> node.inspect(name, left));
+        List<String> owners = shown.ownerHints();
+        if (owners.isEmpty() || !shown.hasMajorityOfReports()) {
+            return inspect(name, remaining(deadline))
+                    .flatMap(holder -> revokeIfHeldBy(name, holder.ownerHint(), remaining(deadline)));
+        }
+        return revokeOnAllNodes(name, remaining(deadline), (node, left) -> revokeFromAny(owners, node, name, left));
+    }
+
+    private static Optional<Holder> revokeFromAny(List<String> owners, Inspection node, LockName name, Duration within) {
+        Deadline deadline = Deadline.in(within);
+        for (String owner : owners) {
+            Optional<Holder> revoked = node.revokeIfHeldBy(name, owner, remaining(deadline));
+            if (revoked.isPresent()) {
+                return revoked;
+            }
+        }
+        return Optional.empty();
     }
 
     @Override

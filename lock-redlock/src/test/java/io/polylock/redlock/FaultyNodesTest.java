@@ -569,6 +569,26 @@ class FaultyNodesTest {
         assertThat(backend.renew(request("orders").withAnswerWithin(LIMIT))).isEqualTo(Ownership.OTHER_OWNER);
     }
 
+    /** The holder has nodes 0 and 1. Its successor takes node 2 before the revocation arrives there. */
+    @Test
+    void aLateRevocationLeavesTheSuccessorAlone() {
+        LockRequest successor = request("orders");
+        interceptors.put(2, (operation, bound) -> {
+            if (operation.startsWith("revoke")) {
+                lockNodes(successor, 2);
+                events.add("successor");
+            }
+        });
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        lockNodes(request("orders"), 0, 1);
+
+        assertThat(backend.feature(Inspection.class).orElseThrow().revoke(successor.name(), LIMIT))
+                .isPresent();
+
+        assertThat(events).contains("successor");
+        assertThat(MemoryLockBackend.of(stores.get(2)).renew(successor)).isEqualTo(Ownership.HELD);
+    }
+
     @Test
     void aLostLeaseIsReleasedOnANodeWhoseRenewalIsLate() {
         interceptors.put(2, hangsIn("renew"));

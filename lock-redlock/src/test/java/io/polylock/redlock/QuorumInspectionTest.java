@@ -20,6 +20,7 @@ import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -93,10 +94,21 @@ class QuorumInspectionTest {
     @Test
     void aRevocationOnAMinorityMayHaveEndedTheLease() {
         hold(lease, 2);
+        String holder = inspection.inspect(lease.name(), ANSWER_WITHIN).orElseThrow().ownerHint();
+        stores.subList(1, 3).forEach(store -> store.setNetwork(Network.REFUSES));
+
+        assertThat(failure(() -> inspection.revokeIfHeldBy(lease.name(), holder, ANSWER_WITHIN)).outcome())
+                .isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void nothingIsRevokedIfNoMajorityShowsItsOwners() {
+        hold(lease, 2);
         stores.subList(1, 3).forEach(store -> store.setNetwork(Network.REFUSES));
 
         assertThat(failure(() -> inspection.revoke(lease.name(), ANSWER_WITHIN)).outcome())
-                .isEqualTo(Outcome.UNKNOWN);
+                .isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(MemoryLockBackend.of(stores.get(0)).renew(lease)).isEqualTo(Ownership.HELD);
     }
 
     @Test
