@@ -87,7 +87,8 @@ final class QuorumInspection implements Inspection {
         return revokeOnAllNodes(name, remaining(deadline), (node, left) -> revokeFromAny(owners, node, name, left));
     }
 
-    private static Optional<Holder> revokeFromAny(List<String> owners, Inspection node, LockName name, Duration within) {
+    private static Optional<Holder> revokeFromAny(
+            List<String> owners, Inspection node, LockName name, Duration within) {
         Deadline deadline = Deadline.in(within);
         for (String owner : owners) {
             Optional<Holder> revoked = node.revokeIfHeldBy(name, owner, remaining(deadline));

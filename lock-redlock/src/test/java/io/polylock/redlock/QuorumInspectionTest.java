@@ -94,10 +94,12 @@ class QuorumInspectionTest {
     @Test
     void aRevocationOnAMinorityMayHaveEndedTheLease() {
         hold(lease, 2);
-        String holder = inspection.inspect(lease.name(), ANSWER_WITHIN).orElseThrow().ownerHint();
+        String holder =
+                inspection.inspect(lease.name(), ANSWER_WITHIN).orElseThrow().ownerHint();
         stores.subList(1, 3).forEach(store -> store.setNetwork(Network.REFUSES));
 
-        assertThat(failure(() -> inspection.revokeIfHeldBy(lease.name(), holder, ANSWER_WITHIN)).outcome())
+        assertThat(failure(() -> inspection.revokeIfHeldBy(lease.name(), holder, ANSWER_WITHIN))
+                        .outcome())
                 .isEqualTo(Outcome.UNKNOWN);
     }
 
