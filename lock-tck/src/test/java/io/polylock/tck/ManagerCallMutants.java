@@ -87,6 +87,8 @@ final class ManagerCallMutants {
                     return LockManager.of(recording, options.withListener(new LockListener() {
                         @Override
                         public void released(LockEvent.Released event) {
+                            // twice, because a release that is stalled for the minimum hold is no defect
+                            store.clock.newWorkers("again").after(Duration.ofMillis(10), recording::releaseAll);
                             recording.releaseAll();
                         }
                     }));
