@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
-import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.redisson.api.RedissonClient;
@@ -23,6 +22,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Where the starter keeps the locks. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -55,7 +55,7 @@ class StoreSelectionTest {
 
     @Test
     void usesTheOnlyDataSource() {
-        runner.withBean(DataSource.class, JdbcDataSource::new).run(context -> assertThat(context)
+        runner.withBean(DataSource.class, DriverManagerDataSource::new).run(context -> assertThat(context)
                 .hasNotFailed()
                 .hasSingleBean(LockManager.class)
                 .getBean(LockStore.class)
@@ -65,7 +65,7 @@ class StoreSelectionTest {
 
     @Test
     void refusesToChooseBetweenStores() {
-        ApplicationContextRunner both = runner.withBean(DataSource.class, JdbcDataSource::new)
+        ApplicationContextRunner both = runner.withBean(DataSource.class, DriverManagerDataSource::new)
                 .withBean(RedissonClient.class, StoreSelectionTest::unusedClient);
 
         both.run(context -> assertThat(context.getStartupFailure())
@@ -84,8 +84,8 @@ class StoreSelectionTest {
 
     @Test
     void refusesToChooseBetweenDataSources() {
-        runner.withBean("a", DataSource.class, JdbcDataSource::new)
-                .withBean("b", DataSource.class, JdbcDataSource::new)
+        runner.withBean("a", DataSource.class, DriverManagerDataSource::new)
+                .withBean("b", DataSource.class, DriverManagerDataSource::new)
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
                         .hasMessageContaining("one of several beans must be @Primary"));
@@ -105,7 +105,7 @@ class StoreSelectionTest {
         private final Runnable onClose;
 
         ClosingDataSource(Runnable onClose) {
-            super(new JdbcDataSource());
+            super(new DriverManagerDataSource());
             this.onClose = onClose;
         }
 
