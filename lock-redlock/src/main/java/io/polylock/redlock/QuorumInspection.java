@@ -71,15 +71,16 @@ final class QuorumInspection implements Inspection {
     }
 
     /**
-     * Revokes only from the owners that the nodes have shown. A revocation from any holder could arrive late at a node that a
-     * successor has taken, and leave the successor without a majority.
+     * Revokes only from the holder that a majority has shown, or without one from the owners of single nodes. A revocation from
+     * any holder could arrive late at a node that a successor has taken, and leave the successor without a majority.
      */
     @Override
     public Optional<Holder> revoke(LockName name, Duration answerWithin) {
         Deadline deadline = Deadline.in(answerWithin);
         HolderCount shown =
                 query(deadline.share(2, Duration.ZERO), new NodeFailures(), (node, left) -> node.inspect(name, left));
-        List<String> owners = shown.ownerHints();
+        List<String> owners =
+                shown.holder().map(holder -> List.of(holder.ownerHint())).orElseGet(shown::ownerHints);
         if (owners.isEmpty() || !shown.hasMajorityOfReports()) {
             return inspect(name, remaining(deadline))
                     .flatMap(holder -> revokeIfHeldBy(name, holder.ownerHint(), remaining(deadline)));

@@ -589,6 +589,21 @@ class FaultyNodesTest {
         assertThat(MemoryLockBackend.of(stores.get(2)).renew(successor)).isEqualTo(Ownership.HELD);
     }
 
+    /** The holder has nodes 0 and 1. An attempt that is still under way has node 2, and may become the successor. */
+    @Test
+    void aRevocationFromTheHolderLeavesAnotherOwnerAlone() {
+        interceptors.put(0, (operation, bound) -> LockSupport.parkNanos(SLOW_ANSWER.toNanos()));
+        RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
+        LockRequest successor = request("orders");
+        lockNodes(request("orders"), 0, 1);
+        lockNodes(successor, 2);
+
+        assertThat(backend.feature(Inspection.class).orElseThrow().revoke(successor.name(), LIMIT))
+                .isPresent();
+
+        assertThat(MemoryLockBackend.of(stores.get(2)).renew(successor)).isEqualTo(Ownership.HELD);
+    }
+
     @Test
     void aLostLeaseIsReleasedOnANodeWhoseRenewalIsLate() {
         interceptors.put(2, hangsIn("renew"));

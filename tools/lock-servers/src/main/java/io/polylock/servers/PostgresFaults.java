@@ -3,7 +3,6 @@ package io.polylock.servers;
 
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
-import io.polylock.tck.FaultInjector.Intervention;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
