@@ -22,7 +22,7 @@ import java.util.function.ToIntFunction;
  * <ol>
  *   <li>While fewer requests are under way than the queue may use connections, each runs on the thread of its caller.
  *   <li>Further requests wait in the queue.
- *   <li>A sender takes all that wait, runs them as one batch, and repeats that until the queue is empty. Senders have
+ *   <li>A sender takes its share of them, runs it as one batch, and repeats that until the queue is empty. Senders have
  *       threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
  * </ol>
  *
@@ -33,6 +33,9 @@ public final class RequestQueue<C, R> {
 
     /** More senders shorten the wait for the next batch, but their smaller batches cost more processor time on both sides. */
     private static final int MOST_SENDERS = 3;
+
+    /** A queue up to this length is one batch, because a further batch would cost more processor time than it saves waiting time. */
+    private static final int LEAST_SHARE = 32;
 
     private static final int CAPACITY = 16_384;
 
@@ -143,15 +146,15 @@ public final class RequestQueue<C, R> {
                 .map(content -> new BatchedRequest<C, R>(content, deadline, shared.store))
                 .toList();
         for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
-            runBatch.accept(takeBatch(unsent));
+            runBatch.accept(takeBatch(unsent, requests.size()));
         }
         return requests;
     }
 
     /** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
-    private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue) {
+    private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue, int mostRequests) {
         List<BatchedRequest<C, R>> taken = new ArrayList<>();
-        for (int size = 0; size < MOST_BYTES && !queue.isEmpty(); ) {
+        for (int size = 0; size < MOST_BYTES && taken.size() < mostRequests && !queue.isEmpty(); ) {
             BatchedRequest<C, R> next = queue.remove();
             if (!next.isDone()) {
                 taken.add(next);
@@ -211,9 +214,13 @@ public final class RequestQueue<C, R> {
         }
     }
 
-    /** An empty batch ends the sender. */
+    /**
+     * Divides the open requests evenly among the senders, so that the store works on one batch while the client handles the replies of
+     * another. An empty batch ends the sender.
+     */
     private synchronized List<BatchedRequest<C, R>> nextBatch() {
-        List<BatchedRequest<C, R>> batch = takeBatch(waiting);
+        int share = (waiting.size() + inBatches + senders - 1) / senders;
+        List<BatchedRequest<C, R>> batch = takeBatch(waiting, Math.max(LEAST_SHARE, share));
         inBatches += batch.size();
         if (batch.isEmpty()) {
             senders--;

@@ -8,31 +8,31 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RequestQueueTest {
 
+    /** The senders that a queue has started. They run only when the test runs them. */
+    private final Queue<Runnable> senders = new ArrayDeque<>();
+
     @Test
     void anUnexpectedFailureOfABatchEndsEachRequestWithItsOwnOutcome() {
-        List<Runnable> senders = new ArrayList<>();
         IllegalStateException closed = new IllegalStateException("closed");
-        var store = new BatchedRequest.Store(
-                () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "late"));
-        var queue = new RequestQueue<String, String>(
-                1,
-                new RequestQueue.Shared(new AtomicInteger(1), senders::add, DaemonThreads.timer("timer"), store),
-                String::length,
-                batch -> {
-                    batch.get(0).claim();
-                    throw closed;
-                });
+        RequestQueue<String, String> queue = newQueue(1, batch -> {
+            batch.get(0).claim();
+            throw closed;
+        });
         BatchedRequest<String, String> written = queue.add("written", Deadline.in(Duration.ofMinutes(1)));
         BatchedRequest<String, String> unwritten = queue.add("unwritten", Deadline.in(Duration.ofMinutes(1)));
 
-        senders.get(0).run();
+        senders.remove().run();
 
         assertThatThrownBy(written::reply)
                 .hasRootCause(closed)
@@ -42,5 +42,56 @@ class RequestQueueTest {
                 .isInstanceOfSatisfying(
                         LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
         assertThat(queue.tryEnter()).isTrue();
+    }
+
+    @Test
+    void theSendersShareALongQueueAndSendAllOfItAtTheSameTime() {
+        assertThat(batchesUnderWay(8, 200)).containsExactly(67, 67, 66);
+        assertThat(batchesUnderWay(2, 200)).containsExactly(100, 100);
+        assertThat(batchesUnderWay(1, 200)).containsExactly(200);
+    }
+
+    @Test
+    void aShortQueueIsOneBatch() {
+        assertThat(batchesUnderWay(8, 32)).containsExactly(32);
+    }
+
+    @Test
+    void oneSenderEmptiesTheQueueIfTheOthersNeverRun() {
+        List<BatchedRequest<String, String>> sent = new ArrayList<>();
+        List<BatchedRequest<String, String>> queued = fill(newQueue(8, sent::addAll), 200);
+
+        senders.remove().run();
+
+        assertThat(sent).isEqualTo(queued);
+    }
+
+    /** Returns the sizes of the batches. Each sender runs while the batch of the one before it is under way. */
+    private List<Integer> batchesUnderWay(int connections, int requests) {
+        List<Integer> sizes = new ArrayList<>();
+        RequestQueue<String, String> queue = newQueue(connections, batch -> {
+            sizes.add(batch.size());
+            while (!senders.isEmpty()) {
+                senders.remove().run();
+            }
+        });
+        fill(queue, requests);
+        senders.remove().run();
+        return sizes;
+    }
+
+    private static List<BatchedRequest<String, String>> fill(RequestQueue<String, String> queue, int requests) {
+        return Stream.generate(() -> queue.add("request", Deadline.in(Duration.ofMinutes(1))))
+                .limit(requests)
+                .toList();
+    }
+
+    private RequestQueue<String, String> newQueue(
+            int connections, Consumer<List<BatchedRequest<String, String>>> runBatch) {
+        var store = new BatchedRequest.Store(
+                () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "late"));
+        var shared = new RequestQueue.Shared(
+                new AtomicInteger(connections), senders::add, DaemonThreads.timer("timer"), store);
+        return new RequestQueue<>(connections, shared, String::length, runBatch);
     }
 }
