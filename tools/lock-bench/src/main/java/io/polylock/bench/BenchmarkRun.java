@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Measures candidates of one store. They take turns in each round, so that a slow minute of the machine affects all of
@@ -60,13 +62,6 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
         double seconds = isShort ? 4 : 10;
         Duration time = supported.stream().anyMatch(Workload::isTimed) ? plan.seconds(seconds) : Duration.ZERO;
         setup.client().run(Loads.busy(setup.store().url(), 2, time));
-        if (supported.contains(Workload.BUSY)) {
-            // reaches the code for more threads than connections
-            setup.client().run(Loads.busy(setup.delayedUrl(), 24, plan.seconds(3)));
-        }
-        if (supported.contains(Workload.BUSY_CALL_ASYNC)) {
-            setup.client().run(Loads.callAsync(setup.delayedUrl(), 24, plan.seconds(3)));
-        }
     }
 
     private void measureRounds(Workload workload, List<Setup> setups, Results results) {
@@ -89,6 +84,10 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
     private void measure(Workload workload, Setup setup, int round, Results results) {
         Candidate candidate = setup.candidate();
         try {
+            if (round == 0 && workload.isBusy()) {
+                runUntilCompiled(workload, setup);
+                return;
+            }
             Map<Metric, Double> values = new TreeMap<>(workload.measure(setup, plan));
             if (round > 0) {
                 values.forEach((metric, value) -> results.add(workload, candidate, metric, value));
@@ -100,6 +99,27 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
             report(candidate, workload.title() + " failed: " + e);
             results.fail(workload, candidate);
         }
+    }
+
+    /** Repeats a round until the JIT compiler works for less than a tenth of it. */
+    private void runUntilCompiled(Workload workload, Setup setup) throws Exception {
+        for (int round = 0; round < plan.mostWarmUpRounds(); round++) {
+            long start = System.nanoTime();
+            double before = compilationMillis(setup);
+            workload.measure(setup, plan);
+            double millis = compilationMillis(setup) - before;
+            report(
+                    setup.candidate(),
+                    workload.title() + ", warm-up; " + Metric.COMPILATION.title() + " "
+                            + Metric.COMPILATION.format(millis));
+            if (10 * millis < TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)) {
+                return;
+            }
+        }
+    }
+
+    private static double compilationMillis(Setup setup) {
+        return Objects.requireNonNull(setup.client().run(Client::compilation).get(Metric.COMPILATION));
     }
 
     private void report(Candidate candidate, String text) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.PrintStream;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -93,6 +94,12 @@ final class Client implements AutoCloseable {
             step.close();
         }
         return Map.of();
+    }
+
+    /** The task that returns how long the JIT compiler has worked since the start of the JVM. */
+    Map<Metric, Double> compilation() {
+        return Map.of(Metric.COMPILATION, (double)
+                ManagementFactory.getCompilationMXBean().getTotalCompilationTime());
     }
 
     @Override

@@ -19,7 +19,8 @@ enum Metric {
     LONGEST_WAIT("longest wait, ms", 0),
     MEDIAN_WAIT("median wait, ms", 1),
     REQUESTS("scripts or statements", 0),
-    SERVER_TIME("their time in the server, ms", 1);
+    SERVER_TIME("their time in the server, ms", 1),
+    COMPILATION("time of the JIT compiler, ms", 0);
 
     private final String title;
     private final int digits;

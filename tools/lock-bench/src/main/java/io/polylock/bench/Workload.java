@@ -104,6 +104,11 @@ enum Workload {
         return compareTo(MANAGERS_16) >= 0;
     }
 
+    /** Returns true if the callers use all CPU time, so that the JIT compiler needs many rounds. */
+    boolean isBusy() {
+        return compareTo(BUSY_CALL_ASYNC) <= 0;
+    }
+
     /** Returns true if a round that does not count comes first. The four loads of {@link ManagerTurns} share one. */
     boolean hasWarmUpRound() {
         return isTimed() && this != MANAGERS_16_PAUSING && this != MANAGERS_8 && this != MANAGERS_8_PAUSING;
