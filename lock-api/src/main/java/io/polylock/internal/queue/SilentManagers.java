@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
+import io.polylock.internal.support.Fingerprint;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Iterator;
@@ -15,20 +16,20 @@ final class SilentManagers {
 
     private final long periodNanos;
 
-    /** The oldest entry comes first. */
-    private final Map<LockName, Long> noticedAt = new LinkedHashMap<>();
+    /** By {@link Fingerprint}. The oldest entry comes first. */
+    private final Map<Long, Long> noticedAt = new LinkedHashMap<>();
 
     SilentManagers(Duration period) {
         this.periodNanos = period.toNanos();
     }
 
     void add(LockName name, long now) {
-        noticedAt.remove(name);
-        noticedAt.put(name, now);
+        remove(name);
+        noticedAt.put(Fingerprint.of(name), now);
     }
 
     void remove(LockName name) {
-        noticedAt.remove(name);
+        noticedAt.remove(Fingerprint.of(name));
     }
 
     boolean contains(LockName name, long now) {
@@ -36,6 +37,6 @@ final class SilentManagers {
         while (oldest.hasNext() && now - oldest.next() >= periodNanos) {
             oldest.remove();
         }
-        return noticedAt.containsKey(name);
+        return noticedAt.containsKey(Fingerprint.of(name));
     }
 }

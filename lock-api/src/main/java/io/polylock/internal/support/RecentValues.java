@@ -17,8 +17,8 @@ public final class RecentValues<T> {
 
     private static final Duration KEPT_FOR = Duration.ofMillis(500);
 
-    /** The oldest entry comes first. */
-    private final Map<LockName, Entry<T>> entries = new LinkedHashMap<>();
+    /** By {@link Fingerprint}. The oldest entry comes first. */
+    private final Map<Long, Entry<T>> entries = new LinkedHashMap<>();
 
     private record Entry<T>(T value, Deadline end) {}
 
@@ -27,13 +27,14 @@ public final class RecentValues<T> {
     /** Replaces the value of a lock, or removes it. */
     public synchronized void set(LockName name, Optional<T> value) {
         dropOld();
-        entries.remove(name);
-        value.ifPresent(present -> entries.put(name, new Entry<>(present, Deadline.in(KEPT_FOR))));
+        long key = Fingerprint.of(name);
+        entries.remove(key);
+        value.ifPresent(present -> entries.put(key, new Entry<>(present, Deadline.in(KEPT_FOR))));
     }
 
     public synchronized Optional<T> get(LockName name) {
         dropOld();
-        return Optional.ofNullable(entries.get(name)).map(Entry::value);
+        return Optional.ofNullable(entries.get(Fingerprint.of(name))).map(Entry::value);
     }
 
     private void dropOld() {

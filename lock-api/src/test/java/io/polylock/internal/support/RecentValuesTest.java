@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.internal.GarbageCollection;
+import io.polylock.spi.LockName;
+import java.lang.ref.WeakReference;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class RecentValuesTest {
+
+    private final RecentValues<Integer> values = new RecentValues<>();
+
+    @Test
+    void anIdleTableKeepsNoName() {
+        GarbageCollection.assertCollected(setForNewName());
+    }
+
+    @Test
+    void namesWithTheSameHashCodeShareNoValue() {
+        values.set(new LockName("order-Aa"), Optional.of(1));
+
+        assertThat(values.get(new LockName("order-BB"))).isEmpty();
+    }
+
+    private WeakReference<String> setForNewName() {
+        String name = UUID.randomUUID().toString();
+        values.set(new LockName(name), Optional.of(1));
+        return new WeakReference<>(name);
+    }
+}
