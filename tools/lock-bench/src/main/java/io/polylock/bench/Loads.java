@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -43,7 +45,7 @@ final class Loads {
         return client -> {
             LockClient locks = client.locks(url);
             Timings timings = new Timings();
-            return timings.throughput(repeat(client, threads, time, start -> {
+            return timings.throughput(repeat(threads, time, start -> {
                 try {
                     locks.acquire(newName()).release();
                     timings.succeeded(start);
@@ -94,7 +96,7 @@ final class Loads {
             LockClient locks = client.locks(url);
             String name = newName();
             Timings timings = new Timings();
-            repeat(client, 1, time, start -> {
+            repeat(1, time, start -> {
                 locks.acquire(name).release();
                 timings.succeeded(start);
             });
@@ -113,7 +115,7 @@ final class Loads {
     private static double millisOfSet(Client client, String url, int size, Duration time) throws Exception {
         PolylockClient locks = (PolylockClient) client.locks(url);
         Timings timings = new Timings();
-        repeat(client, 1, time, start -> {
+        repeat(1, time, start -> {
             locks.acquireAll(Stream.generate(Loads::newName).limit(size).toList())
                     .close();
             timings.succeeded(start);
@@ -126,7 +128,7 @@ final class Loads {
         return client -> {
             LockClient locks = client.locks(url);
             ContendedLock lock = new ContendedLock();
-            Duration elapsed = repeat(client, threads, time, start -> lock.write(locks, start));
+            Duration elapsed = repeat(threads, time, start -> lock.write(locks, start));
             return Map.of(
                     Metric.GRANTS,
                     lock.waits().perSecond(elapsed),
@@ -137,12 +139,12 @@ final class Loads {
         };
     }
 
-    private static Duration repeat(Client client, int threads, Duration time, Call call) throws Exception {
-        return repeat(client, time, Collections.nCopies(threads, call));
+    private static Duration repeat(int threads, Duration time, Call call) throws Exception {
+        return repeat(time, Collections.nCopies(threads, call));
     }
 
     /** Repeats each call on a thread of its own. Returns the time from their common start to the end of the last call. */
-    static Duration repeat(Client client, Duration time, List<Call> calls) throws Exception {
+    static Duration repeat(Duration time, List<Call> calls) throws Exception {
         CompletableFuture<Long> begin = new CompletableFuture<>();
         AtomicInteger missing = new AtomicInteger(calls.size());
         List<Callable<Long>> callers = calls.stream()
@@ -157,10 +159,16 @@ final class Loads {
                     return System.nanoTime() - began;
                 })
                 .toList();
-        long elapsed = 0;
-        for (Future<Long> each : client.threads().invokeAll(callers)) {
-            elapsed = Math.max(elapsed, each.get());
+        // the threads end with the round, because thousands of idle threads would slow down the next workload
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            long elapsed = 0;
+            for (Future<Long> each : threads.invokeAll(callers)) {
+                elapsed = Math.max(elapsed, each.get());
+            }
+            return Duration.ofNanos(elapsed);
+        } finally {
+            threads.shutdownNow();
         }
-        return Duration.ofNanos(elapsed);
     }
 }

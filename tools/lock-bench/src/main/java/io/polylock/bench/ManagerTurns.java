@@ -36,7 +36,7 @@ record ManagerTurns(String url, int managers, int threads, Duration pause, Durat
                 Pause.of(pause);
             }));
         }
-        Duration elapsed = Loads.repeat(client, length, calls);
+        Duration elapsed = Loads.repeat(length, calls);
         LongSummaryStatistics ofEach =
                 grants.stream().mapToLong(AtomicLong::get).summaryStatistics();
         return Map.of(

@@ -46,7 +46,7 @@ record ReadersAndWriter(String url, Duration alone, Duration withWriter) impleme
                     reads.succeeded(start);
                 })
                 .toList();
-        return reads.perSecond(Loads.repeat(client, alone, calls));
+        return reads.perSecond(Loads.repeat(alone, calls));
     }
 
     private Map<Metric, Double> writeAmong(Client client, List<ReadWriteClient> readers, LockClient writer)
@@ -66,7 +66,7 @@ record ReadersAndWriter(String url, Duration alone, Duration withWriter) impleme
                 grants.incrementAndGet();
             }
         });
-        Loads.repeat(client, withWriter, calls);
+        Loads.repeat(withWriter, calls);
         return Map.of(
                 Metric.WRITES,
                 grants.doubleValue(),
