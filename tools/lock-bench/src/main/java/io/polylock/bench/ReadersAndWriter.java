@@ -32,12 +32,12 @@ record ReadersAndWriter(String url, Duration alone, Duration withWriter) impleme
                 .mapToObj(reader -> (ReadWriteClient) managers.get(reader % READING_MANAGERS))
                 .toList();
         Map<Metric, Double> values = new EnumMap<>(Metric.class);
-        values.put(Metric.READS, readsPerSecond(client, readers));
-        values.putAll(writeAmong(client, readers, managers.get(READING_MANAGERS)));
+        values.put(Metric.READS, readsPerSecond(readers));
+        values.putAll(writeAmong(readers, managers.get(READING_MANAGERS)));
         return values;
     }
 
-    private double readsPerSecond(Client client, List<ReadWriteClient> readers) throws Exception {
+    private double readsPerSecond(List<ReadWriteClient> readers) throws Exception {
         ContendedLock lock = new ContendedLock();
         Timings reads = new Timings();
         List<Loads.Call> calls = readers.stream()
@@ -49,7 +49,7 @@ record ReadersAndWriter(String url, Duration alone, Duration withWriter) impleme
         return reads.perSecond(Loads.repeat(alone, calls));
     }
 
-    private Map<Metric, Double> writeAmong(Client client, List<ReadWriteClient> readers, LockClient writer)
+    private Map<Metric, Double> writeAmong(List<ReadWriteClient> readers, LockClient writer)
             throws Exception {
         ContendedLock lock = new ContendedLock();
         List<Loads.Call> calls = new ArrayList<>();
