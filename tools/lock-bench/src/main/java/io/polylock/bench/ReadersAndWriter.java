@@ -49,8 +49,7 @@ record ReadersAndWriter(String url, Duration alone, Duration withWriter) impleme
         return reads.perSecond(Loads.repeat(alone, calls));
     }
 
-    private Map<Metric, Double> writeAmong(List<ReadWriteClient> readers, LockClient writer)
-            throws Exception {
+    private Map<Metric, Double> writeAmong(List<ReadWriteClient> readers, LockClient writer) throws Exception {
         ContendedLock lock = new ContendedLock();
         List<Loads.Call> calls = new ArrayList<>();
         for (ReadWriteClient locks : readers) {
