@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -129,8 +128,8 @@ public final class BatchedRequest<C, R> {
     }
 
     /** Returns the reply without waiting. A timer ends the request at its deadline, because no thread does. */
-    CompletableFuture<R> replyLater(ScheduledExecutorService timer) {
-        Future<?> timeout = timer.schedule(this::timeOut, deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+    CompletableFuture<R> replyLater(DeadlineTimer timer) {
+        Future<?> timeout = timer.at(deadline, this::timeOut);
         return result.thenApply(reply -> {
             timeout.cancel(false);
             return reply.get();

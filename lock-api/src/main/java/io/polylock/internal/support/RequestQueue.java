@@ -44,6 +44,7 @@ public final class RequestQueue<C, R> {
 
     private final int connections;
     private final Shared shared;
+    private final DeadlineTimer timer;
     private final ToIntFunction<C> bytes;
     private final Consumer<List<BatchedRequest<C, R>>> runBatch;
 
@@ -76,6 +77,7 @@ public final class RequestQueue<C, R> {
             int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
         this.connections = connections;
         this.shared = shared;
+        this.timer = new DeadlineTimer(shared.timer);
         this.bytes = bytes;
         this.runBatch = runBatch;
     }
@@ -118,7 +120,7 @@ public final class RequestQueue<C, R> {
         BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
         CompletableFuture<R> reply;
         try {
-            reply = request.replyLater(shared.timer);
+            reply = request.replyLater(timer);
         } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
             return CompletableFuture.failedFuture(noThread(closedOrNoThread));
         }
