@@ -134,13 +134,33 @@ class AsyncRequestsTest {
         });
         Duration wait = Duration.ofSeconds(9);
         var calls = names(3_000).stream().map(name -> call(name, wait)).toList();
+        clock.advance(Duration.ZERO);
+        assertThat(backend.mostInFlight).hasValue(512);
         clock.advance(wait);
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompletedExceptionally());
-        assertThat(backend.mostInFlight).hasValue(512);
+        assertThat(backend.mostInFlight).as("with 16 undos").hasValueLessThanOrEqualTo(512 + 16);
         assertThat(held(names(3_000))).hasSizeBetween(512, 1_024);
         store.onRelease(Supplier::get);
+        backend.delay = ROUND_TRIP;
         clock.advance(Duration.ofSeconds(10));
         assertThat(held(names(3_000))).isEmpty();
+    }
+
+    @Test
+    void undosShareTheRoundTripsOfASlowStoreAndAtMostSixteenAreInFlight() {
+        backend.delay = Duration.ofMillis(200);
+        store.onAcquire(request -> {
+            var unused = request.get();
+            throw ScriptedBackend.noAnswer();
+        });
+        names(96).forEach(name -> call(name, Duration.ZERO).isDone());
+        clock.advance(backend.delay);
+        assertThat(held(names(96))).hasSize(96);
+
+        clock.advance(backend.delay);
+        assertThat(held(names(96))).hasSize(80);
+        clock.advance(backend.delay.multipliedBy(5));
+        assertThat(held(names(96))).isEmpty();
     }
 
     @Test
@@ -251,7 +271,7 @@ class AsyncRequestsTest {
 
     @Test
     void acquireAllReportsASilentStoreAtItsDeadlineAndUndoesEachRequest() throws Exception {
-        backend.delay = Duration.ofHours(1);
+        backend.silent = name -> store.acquires.isEmpty();
         long start = clock.nanoTime();
         assertThat(fixture.failureOf(() -> manager.acquireAll(names(5), Duration.ofSeconds(1))))
                 .isInstanceOf(LockBackendException.class);

@@ -108,7 +108,7 @@ class SilentServerAsyncTest {
 
         fixture.clock.advance(WAIT);
         assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
-        store.onRelease(Supplier::get);
+        backend.silent = name -> false;
         fixture.clock.advance(Duration.ofSeconds(10));
 
         assertThat(names).noneMatch(name -> fixture.manager.holder(name).isPresent());

@@ -4,6 +4,8 @@ package io.polylock.internal.lease;
 import io.polylock.LockEvent.UndoStep;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
+import io.polylock.internal.concurrent.ReliableExecutor;
+import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockBackend;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -24,7 +27,7 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * Releases the owner tokens of requests whose outcome is unknown, so that no lock stays taken without a holder. Each
  * release is repeated until two of them were answered at least one time limit of a request apart, because the first one
- * may reach the store before the request that it undoes. Each server has its own thread and its own limit.
+ * may reach the store before the request that it undoes. Each server has its own {@link UndoSender} and its own limit.
  * Thread-safe.
  */
 public final class UndoQueue {
@@ -32,11 +35,12 @@ public final class UndoQueue {
     private final LockBackend backend;
     private final LockClock clock;
     private final LockClock.Workers workers;
+    private final SharedTimer sharedTimer;
     private final EngineSettings engineSettings;
     private final Duration answerWithin;
     private final EventPublisher eventPublisher;
     private final ServerLookup serverLookup;
-    private final Map<String, Executor> threads = new ConcurrentHashMap<>();
+    private final Map<String, UndoSender> senders = new ConcurrentHashMap<>();
     private final Map<OwnerToken, Entry> entries = new LinkedHashMap<>();
     private final Map<String, Integer> entriesPerServer = new HashMap<>();
     private boolean closed;
@@ -45,12 +49,14 @@ public final class UndoQueue {
             LockBackend backend,
             LockClock clock,
             LockClock.Workers workers,
+            SharedTimer sharedTimer,
             EngineSettings engineSettings,
             Duration answerWithin,
             EventPublisher eventPublisher) {
         this.backend = backend;
         this.clock = clock;
         this.workers = workers;
+        this.sharedTimer = sharedTimer;
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
@@ -149,35 +155,45 @@ public final class UndoQueue {
     }
 
     private void execute(Entry entry) {
-        try {
-            threads.computeIfAbsent(serverLookup.serverOf(entry.request.name()), server -> workers.lane("undo", 1))
-                    .execute(() -> release(entry));
-        } catch (RejectedExecutionException managerClosed) {
-            end(entry, UndoStep.GIVEN_UP);
-        } catch (RuntimeException | Error noThread) {
-            executeLater(entry, entry.nextBackoff(engineSettings));
-        }
+        UndoSender sender = senders.computeIfAbsent(
+                serverLookup.serverOf(entry.request.name()), server -> new UndoSender(backend, newThread()));
+        sender.execute(() -> release(entry, sender));
+    }
+
+    private Executor newThread() {
+        Executor lane = workers.lane("undo", 1);
+        Executor untilClosed = task -> {
+            try {
+                lane.execute(task);
+            } catch (RejectedExecutionException managerCloses) {
+                // close() reports the undo. Its release must not block the thread that closes the manager.
+            }
+        };
+        return new ReliableExecutor(untilClosed, sharedTimer);
     }
 
     private void executeLater(Entry entry, Duration delay) {
         workers.after(delay, () -> execute(entry));
     }
 
-    private void release(Entry entry) {
+    private CompletableFuture<?> release(Entry entry, UndoSender sender) {
         synchronized (entries) {
             if (!entry.equals(entries.get(entry.request.owner()))) {
-                return;
+                return CompletableFuture.completedFuture(true);
             }
         }
         long start = clock.nanoTime();
-        try {
-            entry.slot.release(backend, entry.request);
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, () -> "a release to undo a request for '" + entry.request.name() + "' failed", e);
+        return sender.release(entry.slot, entry.request, () -> answered(entry, start), failure -> {
+            SafeLog.log(
+                    Level.DEBUG,
+                    () -> "a release to undo a request for '" + entry.request.name() + "' failed",
+                    failure);
             retryOrGiveUp(entry);
-            return;
-        }
-        boolean done = entry.isSecondAnswer(start, answerWithin.toNanos());
+        });
+    }
+
+    private void answered(Entry entry, long sentNanos) {
+        boolean done = entry.isSecondAnswer(sentNanos, answerWithin.toNanos());
         entry.takeNextOwner().ifPresent(next -> addGrant(entry.slot, next));
         if (done) {
             end(entry, UndoStep.DONE);
