@@ -28,7 +28,6 @@ final class CollectionSetup {
 
     /** Several threads and clients may do this at the same time, because the server ignores an index that exists. */
     void require(Deadline deadline) {
-        commands.requireOpen();
         if (!nextCheck.hasPassed()) {
             return;
         }

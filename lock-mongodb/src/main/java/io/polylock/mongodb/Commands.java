@@ -81,6 +81,18 @@ final class Commands {
         return reply;
     }
 
+    /** Runs a {@code findAndModify}, and returns its document. */
+    LockDocument modify(BsonDocument command, Deadline deadline) {
+        return write(command, deadline).get("value") instanceof BsonDocument found
+                ? new LockDocument(found)
+                : LockDocument.MISSING;
+    }
+
+    /** Begins a {@code findAndModify}, which returns the document as it was before. */
+    BsonDocument findAndModify(Update update) {
+        return update.addTo(named("findAndModify"));
+    }
+
     /** Reads locks in the order of their names. Takes a name, or a condition for names. */
     List<LockDocument> find(BsonValue id, int limit, Deadline deadline) {
         BsonDocument command = named("find")
@@ -122,7 +134,21 @@ final class Commands {
         return "the MongoDB collection " + database.getName() + "." + collection;
     }
 
+    /** Waits for a primary if none has answered recently. Its failure shows that no lock was changed. */
+    void requirePrimary(Deadline deadline) {
+        try {
+            pingIfIdle(deadline);
+        } catch (MongoException e) {
+            throw Failures.of(e, Outcome.NOT_APPLIED, toString());
+        }
+    }
+
     private BsonDocument run(BsonDocument command, Deadline deadline) {
+        pingIfIdle(deadline);
+        return send(command, deadline);
+    }
+
+    private void pingIfIdle(Deadline deadline) {
         requireOpen();
         if (idleFrom.hasPassed()) {
             try {
@@ -131,7 +157,6 @@ final class Commands {
                 // The pool does not check idle connections, but it has dropped all of them after this failure.
             }
         }
-        return send(command, deadline);
     }
 
     /** The driver also derives the server's limit, {@code maxTimeMS}, from the timeout. */

@@ -4,10 +4,12 @@ package io.polylock.mongodb;
 import com.mongodb.MongoException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Futures;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -20,25 +22,40 @@ final class EarlyTimeouts {
     private static final int MAX_TIME_EXPIRED = 50;
     private static final int MOST_ATTEMPTS = 20;
 
-    private EarlyTimeouts() {}
+    private final Duration limit;
+    private final Deadline deadline;
+    private Optional<LockBackendException> unknown = Optional.empty();
+    private int attempts;
+
+    private EarlyTimeouts(Duration limit) {
+        this.limit = limit;
+        this.deadline = Deadline.in(limit);
+    }
 
     /** The request must have the same answer if it has already been applied. A release does not. */
     static <T> T repeat(Duration limit, Function<Deadline, T> request) {
-        Deadline deadline = Deadline.in(limit);
-        Optional<LockBackendException> unknown = Optional.empty();
-        for (int attempt = 1; ; attempt++) {
-            try {
-                return request.apply(deadline);
-            } catch (LockBackendException e) {
-                if (e.outcome() == Outcome.UNKNOWN) {
-                    unknown = Optional.of(e);
-                }
-                boolean isEarly = deadline.remainingNanos() > limit.toNanos() / 4;
-                if (!isEarly || !isEndedByServer(e) || attempt == MOST_ATTEMPTS) {
-                    throw unknown.orElse(e);
-                }
+        return Futures.resultOf(repeatAsync(limit, deadline -> Futures.of(() -> request.apply(deadline))));
+    }
+
+    /** The same for a request that does not block. The future reports every failure. */
+    static <T> CompletableFuture<T> repeatAsync(Duration limit, Function<Deadline, CompletableFuture<T>> request) {
+        return new EarlyTimeouts(limit).attempt(request);
+    }
+
+    private <T> CompletableFuture<T> attempt(Function<Deadline, CompletableFuture<T>> request) {
+        attempts++;
+        return Futures.started(() -> request.apply(deadline)).exceptionallyCompose(failure -> {
+            if (!(failure instanceof LockBackendException e)) {
+                return CompletableFuture.failedFuture(failure);
             }
-        }
+            if (e.outcome() == Outcome.UNKNOWN) {
+                unknown = Optional.of(e);
+            }
+            boolean isEarly = deadline.remainingNanos() > limit.toNanos() / 4;
+            return isEarly && isEndedByServer(e) && attempts < MOST_ATTEMPTS
+                    ? attempt(request)
+                    : CompletableFuture.failedFuture(unknown.orElse(e));
+        });
     }
 
     private static boolean isEndedByServer(Throwable failure) {

@@ -7,6 +7,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
@@ -16,14 +17,12 @@ import org.bson.BsonString;
 final class LockCollection {
 
     private final Commands commands;
-    private final CollectionSetup setup;
     private final Batches batches;
     private final Duration retention;
     private final ChangeStreamSignals signals;
 
     LockCollection(Commands commands, Duration retention, ChangeStreamSignals signals) {
         this.commands = commands;
-        this.setup = new CollectionSetup(commands);
         this.batches = new Batches(commands);
         this.retention = retention;
         this.signals = signals;
@@ -32,10 +31,14 @@ final class LockCollection {
     /** Returns the document as it is after the change, or a moment later. */
     LockDocument acquire(Change change, LockRequest request) {
         Update update = update(change, request);
-        return EarlyTimeouts.repeat(request.answerWithin(), deadline -> {
-            setup.require(deadline);
-            return batches.acquire(update, deadline, () -> upsert(update, deadline));
-        });
+        return EarlyTimeouts.repeat(
+                request.answerWithin(), deadline -> batches.acquires().run(update, deadline));
+    }
+
+    CompletableFuture<LockDocument> acquireAsync(LockRequest request) {
+        Update update = update(Change.ACQUIRE, request);
+        return EarlyTimeouts.repeatAsync(
+                request.answerWithin(), deadline -> batches.acquires().submit(update, deadline));
     }
 
     /** Returns the document as it is after the change. */
@@ -43,45 +46,35 @@ final class LockCollection {
         Update update = update(Change.HAND_OVER, heir);
         update.variables().put("giver", new BsonString(giver.value()));
         return EarlyTimeouts.repeat(
-                heir.answerWithin(), deadline -> run(command(update).append("new", BsonBoolean.TRUE), deadline));
+                heir.answerWithin(),
+                deadline -> commands.modify(commands.findAndModify(update).append("new", BsonBoolean.TRUE), deadline));
     }
 
     /** Returns the document as it was before the change. */
     LockDocument extend(Change change, LockRequest request) {
+        Update update = update(change, request);
         return EarlyTimeouts.repeat(
-                request.answerWithin(), deadline -> run(command(update(change, request)), deadline));
+                request.answerWithin(), deadline -> commands.modify(commands.findAndModify(update), deadline));
     }
 
     /** Returns the document as it was before the change, or a moment earlier. */
     LockDocument release(Change change, LockRequest request) {
-        Deadline deadline = Deadline.in(request.answerWithin());
-        Update update = update(change, request);
-        commands.requireOpen();
-        return batches.release(update, deadline, () -> run(command(update), deadline));
+        return batches.releases().run(update(change, request), Deadline.in(request.answerWithin()));
+    }
+
+    CompletableFuture<LockDocument> releaseAsync(LockRequest request) {
+        return batches.releases().submit(update(Change.RELEASE, request), Deadline.in(request.answerWithin()));
     }
 
     /** Returns the document as it was before the change. */
     LockDocument revoke(LockName name, String ownerHint, Deadline deadline) {
         BsonDocument variables = new BsonDocument("hint", new BsonString(ownerHint));
-        return run(command(new Update(name, Change.REVOKE, Client.NOT_WAITING, variables)), deadline);
+        return commands.modify(
+                commands.findAndModify(new Update(name, Change.REVOKE, Client.NOT_WAITING, variables)), deadline);
     }
 
     void close() {
         batches.close();
-    }
-
-    private LockDocument upsert(Update update, Deadline deadline) {
-        return run(command(update).append("upsert", BsonBoolean.TRUE).append("new", BsonBoolean.TRUE), deadline);
-    }
-
-    private LockDocument run(BsonDocument command, Deadline deadline) {
-        return commands.write(command, deadline).get("value") instanceof BsonDocument found
-                ? new LockDocument(found)
-                : LockDocument.MISSING;
-    }
-
-    private BsonDocument command(Update update) {
-        return update.addTo(commands.named("findAndModify"));
     }
 
     private Update update(Change change, LockRequest request) {

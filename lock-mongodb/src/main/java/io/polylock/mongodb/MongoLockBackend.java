@@ -4,6 +4,7 @@ package io.polylock.mongodb;
 import com.mongodb.client.MongoDatabase;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -14,6 +15,7 @@ import io.polylock.spi.Ownership;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /**
@@ -37,7 +39,12 @@ public final class MongoLockBackend implements LockBackend {
         locks = new LockCollection(commands, options.retention(), signals);
         Handover handover = this::handOver;
         features = List.of(
-                new Fencing() {}, handover, signals, new MongoReadLeases(locks), new MongoInspection(commands, locks));
+                new Fencing() {},
+                handover,
+                signals,
+                new MongoReadLeases(locks),
+                new MongoInspection(commands, locks),
+                new MongoAsyncRequests());
     }
 
     /**
@@ -74,7 +81,10 @@ public final class MongoLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        LockDocument lock = locks.acquire(Change.ACQUIRE, request);
+        return acquisition(request, locks.acquire(Change.ACQUIRE, request));
+    }
+
+    private static Acquisition acquisition(LockRequest request, LockDocument lock) {
         if (lock.wasGrantedTo(request.owner())) {
             return lock.granted();
         }
@@ -88,7 +98,10 @@ public final class MongoLockBackend implements LockBackend {
 
     @Override
     public Ownership release(LockRequest request) {
-        LockDocument before = locks.release(Change.RELEASE, request);
+        return released(request, locks.release(Change.RELEASE, request));
+    }
+
+    private Ownership released(LockRequest request, LockDocument before) {
         Ownership found = before.ownership(request.owner());
         if (found == Ownership.HELD) {
             signals.released(request.name(), before);
@@ -116,5 +129,23 @@ public final class MongoLockBackend implements LockBackend {
     @Override
     public String toString() {
         return commands.toString();
+    }
+
+    private final class MongoAsyncRequests implements AsyncRequests {
+
+        @Override
+        public LockBackend backend() {
+            return MongoLockBackend.this;
+        }
+
+        @Override
+        public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
+            return locks.acquireAsync(request).thenApply(lock -> acquisition(request, lock));
+        }
+
+        @Override
+        public CompletionStage<Ownership> release(LockRequest request) {
+            return locks.releaseAsync(request).thenApply(before -> released(request, before));
+        }
     }
 }

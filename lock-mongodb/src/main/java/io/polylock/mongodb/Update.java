@@ -5,6 +5,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.util.List;
+import java.util.Map;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.bson.BsonString;
@@ -14,7 +15,7 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
 
     private static final int BYTES_OF_VARIABLES = 300;
 
-    /** Completes a {@code findAndModify}, which returns the document as it was before. */
+    /** Completes a {@code findAndModify}. */
     BsonDocument addTo(BsonDocument command) {
         BsonDocument literals = new BsonDocument(); // here the server would read a text that begins with $ as a field
         variables.forEach((variable, value) -> literals.put(variable, new BsonDocument("$literal", value)));
@@ -38,6 +39,10 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
     boolean releases(LockDocument lock) {
         OwnerToken owner = OwnerToken.of(variables.getString("owner").getValue());
         return (change == Change.RELEASE_READ ? lock.membership(owner) : lock.ownership(owner)) == Ownership.HELD;
+    }
+
+    LockDocument documentIn(Map<String, LockDocument> byName) {
+        return byName.getOrDefault(name.value(), LockDocument.MISSING);
     }
 
     BsonString id() {

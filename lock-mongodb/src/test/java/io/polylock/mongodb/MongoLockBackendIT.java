@@ -12,15 +12,19 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.internal.support.Futures;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -32,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -139,7 +144,8 @@ class MongoLockBackendIT {
     void batchWithoutAConfirmedResultIsUnknown(String command, String fault) {
         token(backend.tryAcquire(request("first")));
 
-        CompletableFuture<Acquisition> answer = inBatches(backend::tryAcquire, List.of(request("a")), command, fault)
+        CompletableFuture<Acquisition> answer = inBatches(
+                        backend::tryAcquire, List.of(request("a"), request("b")), command, fault)
                 .get(0);
 
         assertThatThrownBy(answer::join).cause().hasFieldOrPropertyWithValue("outcome", Outcome.UNKNOWN);
@@ -204,7 +210,8 @@ class MongoLockBackendIT {
                 token(other.tryAcquire(next));
             });
 
-            var answer = inBatches(backend::release, List.of(first), "find", "blockConnection: false")
+            var answer = inBatches(
+                            backend::release, List.of(first, request("absent")), "find", "blockConnection: false")
                     .get(0);
 
             assertThatThrownBy(answer::join).cause().hasFieldOrPropertyWithValue("outcome", Outcome.UNKNOWN);
@@ -253,6 +260,51 @@ class MongoLockBackendIT {
         assertThat(failure(() -> backend.release(request)).outcome()).isEqualTo(Outcome.UNKNOWN);
 
         assertThat(mongo.sent("findAndModify")).hasSize(5);
+    }
+
+    @Test
+    void aLoneAsynchronousRequestIsOneCommandAndOnlyAnAcquisitionIsRepeated() {
+        LockRequest request = request("a");
+        mongo.failNext("findAndModify", "errorCode: 50");
+        token(answer(async().tryAcquire(request)));
+        mongo.failNext("findAndModify", "errorCode: 50");
+        assertThat(failure(() -> answer(async().release(request))).outcome()).isEqualTo(Outcome.UNKNOWN);
+
+        assertThat(mongo.sent("findAndModify")).hasSize(3);
+        assertThat(mongo.sent("find")).isEmpty();
+    }
+
+    @Test
+    void asynchronousRequestsShareCommandsAndTheirCallerDoesNotWaitForTheSetup() {
+        mongo.holdBack("listIndexes");
+        List<CompletionStage<Acquisition>> answers = IntStream.range(0, 100)
+                .mapToObj(i -> async().tryAcquire(request("lock-" + i)))
+                .toList();
+        mongo.letGo();
+
+        answers.forEach(each -> token(answer(each)));
+        assertThat(mongo.sent("update").size() + mongo.sent("findAndModify").size())
+                .isLessThan(25);
+        assertThat(mongo.sent("createIndexes")).isNotEmpty();
+    }
+
+    @Test
+    void anAsynchronousReleaseThatEndsWhileTheClientWaitsForAPrimaryIsNotApplied() {
+        LockRequest request = request("a").withAnswerWithin(Duration.ofMillis(300));
+        mongo.holdBack("ping");
+        Deadline idle = Deadline.in(Duration.ofSeconds(1));
+        Eventually.until(PATIENCE, idle::hasPassed);
+
+        assertThat(failure(() -> answer(async().release(request))).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    }
+
+    @Test
+    void anAsynchronousRequestIsRefusedByACollectionWithACollation() {
+        mongo.run("{create: 'polylock', collation: {locale: 'en', strength: 2}}");
+
+        assertThat(failure(() -> answer(async().tryAcquire(request("a")))).outcome())
+                .isEqualTo(Outcome.REFUSED);
+        assertThat(mongo.documents()).isEmpty();
     }
 
     @Test
@@ -436,6 +488,15 @@ class MongoLockBackendIT {
                         .isGreaterThan(held.fencingToken().orElseThrow());
             }
         }
+    }
+
+    private AsyncRequests async() {
+        return backend.feature(AsyncRequests.class).orElseThrow();
+    }
+
+    private static <T> T answer(CompletionStage<T> stage) {
+        return Futures.await(stage.toCompletableFuture(), LockClock.system(), PATIENCE)
+                .orElseThrow();
     }
 
     private Inspection inspection() {

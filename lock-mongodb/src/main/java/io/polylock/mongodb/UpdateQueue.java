@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.mongodb;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BatchedRequest;
+import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.RequestQueue;
+import io.polylock.spi.Deadline;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Sends updates of one kind: alone while few are under way, and otherwise in batches. Thread-safe. */
+final class UpdateQueue {
+
+    private static final int CONNECTIONS = 8;
+
+    private final Commands commands;
+    private final Sender sender;
+    private final RequestQueue<Update, LockDocument> queue;
+
+    /** The commands for one kind of update. */
+    interface Sender {
+
+        /** Runs before the updates are written, so its failure has changed no lock. */
+        default void prepare(Deadline deadline) {}
+
+        LockDocument sendAlone(Update update, Deadline deadline);
+
+        /** Returns the documents by their names. */
+        Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch);
+    }
+
+    UpdateQueue(Commands commands, Sender sender, ExecutorService threads, ScheduledExecutorService timer) {
+        this.commands = commands;
+        this.sender = sender;
+        var store = new BatchedRequest.Store(
+                commands::toString,
+                () -> new LockBackendException(
+                        Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time"));
+        var shared = new RequestQueue.Shared(new AtomicInteger(CONNECTIONS), threads, timer, store);
+        this.queue = new RequestQueue<>(CONNECTIONS, shared, Update::bytes, this::send);
+    }
+
+    LockDocument run(Update update, Deadline deadline) {
+        commands.requireOpen();
+        sender.prepare(deadline);
+        if (!queue.tryEnter()) {
+            return queue.add(update, deadline).reply();
+        }
+        try {
+            return sender.sendAlone(update, deadline);
+        } finally {
+            queue.leave();
+        }
+    }
+
+    /** Does not block. The future reports every failure. */
+    CompletableFuture<LockDocument> submit(Update update, Deadline deadline) {
+        return Futures.started(() -> {
+            commands.requireOpen();
+            return queue.submit(update, deadline);
+        });
+    }
+
+    private void send(List<BatchedRequest<Update, LockDocument>> batch) {
+        Deadline deadline = BatchedRequest.latestDeadline(batch);
+        try { // before the claim, after which a request that runs out of time has an unknown outcome
+            commands.requirePrimary(deadline);
+            sender.prepare(deadline);
+        } catch (LockBackendException e) {
+            batch.forEach(each -> each.batchFailed(e));
+            return;
+        }
+        var claimed = batch.stream().filter(BatchedRequest::claim).toList();
+        try {
+            if (claimed.size() == 1) { // one command instead of a write and a read
+                var only = claimed.get(0);
+                only.answered(sender.sendAlone(only.content(), only.deadline()));
+            } else if (claimed.size() > 1) {
+                Map<String, LockDocument> found = sender.sendTogether(claimed);
+                claimed.forEach(each -> each.answered(each.content().documentIn(found)));
+            }
+        } catch (LockBackendException e) {
+            claimed.forEach(each -> each.failed(e));
+        }
+    }
+}
