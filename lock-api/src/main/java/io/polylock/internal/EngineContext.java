@@ -56,8 +56,7 @@ public record EngineContext(
         LockClock.Workers workers = clock.newWorkers("polylock");
         SharedTimer sharedTimer = new SharedTimer(clock, workers);
         LeaseRenewer leaseRenewer = new LeaseRenewer(backend, clock, engineSettings, answerWithin);
-        UndoQueue undoQueue =
-                new UndoQueue(backend, clock, workers, sharedTimer, engineSettings, answerWithin, eventPublisher);
+        UndoQueue undoQueue = new UndoQueue(backend, clock, workers, engineSettings, answerWithin, eventPublisher);
         Executor callbackPool = new ReliableExecutor(
                 workers.lane("callback", engineSettings.threads().callbacks()), sharedTimer);
         Executor asyncRequestPool = new ReliableExecutor(

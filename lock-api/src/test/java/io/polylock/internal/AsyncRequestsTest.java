@@ -134,11 +134,9 @@ class AsyncRequestsTest {
         });
         Duration wait = Duration.ofSeconds(9);
         var calls = names(3_000).stream().map(name -> call(name, wait)).toList();
-        clock.advance(Duration.ZERO);
-        assertThat(backend.mostInFlight).hasValue(512);
         clock.advance(wait);
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompletedExceptionally());
-        assertThat(backend.mostInFlight).as("with 16 undos").hasValueLessThanOrEqualTo(512 + 16);
+        assertThat(backend.mostInFlight).hasValue(512);
         assertThat(held(names(3_000))).hasSizeBetween(512, 1_024);
         store.onRelease(Supplier::get);
         backend.delay = ROUND_TRIP;
@@ -147,20 +145,27 @@ class AsyncRequestsTest {
     }
 
     @Test
-    void undosShareTheRoundTripsOfASlowStoreAndAtMostSixteenAreInFlight() {
-        backend.delay = Duration.ofMillis(200);
+    void undosGoOneByOneUntilTheStoreAnswersAndThenSixteenTogether() {
+        Duration slow = Duration.ofMillis(200);
+        backend.delay = slow;
         store.onAcquire(request -> {
             var unused = request.get();
             throw ScriptedBackend.noAnswer();
         });
-        names(96).forEach(name -> call(name, Duration.ZERO).isDone());
-        clock.advance(backend.delay);
-        assertThat(held(names(96))).hasSize(96);
+        store.onRelease(release -> {
+            fixture.blockFor(slow);
+            store.onRelease(Supplier::get);
+            return release.get();
+        });
+        names(97).forEach(name -> call(name, Duration.ZERO).isDone());
+        clock.advance(slow);
+        assertThat(held(names(97))).hasSize(97);
+        assertThat(backend.inFlight).hasValue(0);
 
-        clock.advance(backend.delay);
-        assertThat(held(names(96))).hasSize(80);
-        clock.advance(backend.delay.multipliedBy(5));
-        assertThat(held(names(96))).isEmpty();
+        clock.advance(slow);
+        assertThat(backend.inFlight).hasValue(16);
+        clock.advance(slow.multipliedBy(6));
+        assertThat(held(names(97))).isEmpty();
     }
 
     @Test

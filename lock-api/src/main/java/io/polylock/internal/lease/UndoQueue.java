@@ -4,8 +4,6 @@ package io.polylock.internal.lease;
 import io.polylock.LockEvent.UndoStep;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
-import io.polylock.internal.concurrent.ReliableExecutor;
-import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockBackend;
@@ -19,9 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -35,7 +31,6 @@ public final class UndoQueue {
     private final LockBackend backend;
     private final LockClock clock;
     private final LockClock.Workers workers;
-    private final SharedTimer sharedTimer;
     private final EngineSettings engineSettings;
     private final Duration answerWithin;
     private final EventPublisher eventPublisher;
@@ -49,14 +44,12 @@ public final class UndoQueue {
             LockBackend backend,
             LockClock clock,
             LockClock.Workers workers,
-            SharedTimer sharedTimer,
             EngineSettings engineSettings,
             Duration answerWithin,
             EventPublisher eventPublisher) {
         this.backend = backend;
         this.clock = clock;
         this.workers = workers;
-        this.sharedTimer = sharedTimer;
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
@@ -155,41 +148,37 @@ public final class UndoQueue {
     }
 
     private void execute(Entry entry) {
-        UndoSender sender = senders.computeIfAbsent(
-                serverLookup.serverOf(entry.request.name()), server -> new UndoSender(backend, newThread()));
-        sender.execute(() -> release(entry, sender));
-    }
-
-    private Executor newThread() {
-        Executor lane = workers.lane("undo", 1);
-        Executor untilClosed = task -> {
-            try {
-                lane.execute(task);
-            } catch (RejectedExecutionException managerCloses) {
-                // close() reports the undo. Its release must not block the thread that closes the manager.
-            }
-        };
-        return new ReliableExecutor(untilClosed, sharedTimer);
+        try {
+            senders.computeIfAbsent(
+                            serverLookup.serverOf(entry.request.name()),
+                            server -> new UndoSender(backend, clock, workers.lane("undo", 1)))
+                    .send(new UndoSender.Release(
+                            entry.slot,
+                            entry.request,
+                            () -> isRunning(entry),
+                            sentNanos -> answered(entry, sentNanos),
+                            failure -> failed(entry, failure)));
+        } catch (RejectedExecutionException managerClosed) {
+            end(entry, UndoStep.GIVEN_UP);
+        } catch (RuntimeException | Error noThread) {
+            executeLater(entry, entry.nextBackoff(engineSettings));
+        }
     }
 
     private void executeLater(Entry entry, Duration delay) {
         workers.after(delay, () -> execute(entry));
     }
 
-    private CompletableFuture<?> release(Entry entry, UndoSender sender) {
+    private boolean isRunning(Entry entry) {
         synchronized (entries) {
-            if (!entry.equals(entries.get(entry.request.owner()))) {
-                return CompletableFuture.completedFuture(true);
-            }
+            return entry.equals(entries.get(entry.request.owner()));
         }
-        long start = clock.nanoTime();
-        return sender.release(entry.slot, entry.request, () -> answered(entry, start), failure -> {
-            SafeLog.log(
-                    Level.DEBUG,
-                    () -> "a release to undo a request for '" + entry.request.name() + "' failed",
-                    failure);
-            retryOrGiveUp(entry);
-        });
+    }
+
+    private void failed(Entry entry, Throwable failure) {
+        SafeLog.log(
+                Level.DEBUG, () -> "a release to undo a request for '" + entry.request.name() + "' failed", failure);
+        retryOrGiveUp(entry);
     }
 
     private void answered(Entry entry, long sentNanos) {
