@@ -10,8 +10,11 @@ import io.polylock.internal.support.redis.LuaScript;
  * <ul>
  *   <li>A script checks everything before its first write, so that an error leaves no half of the operation.
  *   <li>Large numbers are passed as text, because Lua has only doubles, and Redis cuts them off.
+ *   <li>Redis creates each function again in each run, and is slow to convert numbers to text. So the grant of a free lock and its
+ *       release avoid both where they can.
  *   <li>KEYS: 1 lock, 2 companion. The companion is a string: the fencing token of the last grant, the first 8 digits of the
  *       owner token, and the label, separated by spaces.
+ *   <li>ARGV: what the comment of a script lists, and then {@link #WITH_REPLICAS} if the reply is to contain their number.
  * </ul>
  */
 final class LockScripts {
@@ -40,14 +43,18 @@ final class LockScripts {
     static final long CHANNEL_FORBIDDEN = 0;
     static final long ALL_CHANNELS_PERMITTED = 2;
 
+    /** The last argument of a script that is to count the replicas. */
+    static final String WITH_REPLICAS = "with replicas";
+
+    private static final String KIND = "local kind = redis.call('type', KEYS[1]).ok\n";
+
     /**
      * Functions that read the lock. A script that changes nothing calls {@code write_nothing} before it returns. It deletes a
      * field that does not exist, which a replica refuses, so that no script answers from the outdated data of a replica. It
      * must not come earlier, because Redis checks {@code maxmemory} only before the first write of a script.
      */
-    static final String LOCK =
+    private static final String LOCK_FUNCTIONS =
             """
-            local kind = redis.call('type', KEYS[1]).ok
             local function is_held_by(owner)
               return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
             end
@@ -65,6 +72,9 @@ final class LockScripts {
               return string.format('%.0f', number)
             end
             """;
+
+    /** Sets {@code kind} to the type of the lock's key, and defines the functions that read the lock. */
+    static final String LOCK = KIND + LOCK_FUNCTIONS;
 
     /** Returns unless the owner holds the lock. */
     private static final String REQUIRE_OWNER =
@@ -94,26 +104,33 @@ final class LockScripts {
     static final String IS_GROUP = "local group = string.match(companion() or '', '^%d+ (%x+) readers')\n"
             + "local is_group = group and is_held_by(group .. " + GROUP_SUFFIX + ")";
 
-    /** Computes the fencing token and the TTL of a grant. Writes nothing. */
+    /**
+     * Computes the fencing token of a grant, and the TTLs of the lock and the companion as text. Writes nothing. Needs {@code again}:
+     * whether the owner holds the lock already.
+     */
     private static final String NEXT_TOKEN =
             """
             local time = redis.call('time')
-            local now = time[1] * 1000000 + time[2]
+            local token_text, left, keep = time[1] .. string.sub('00000' .. time[2], -6), ARGV[2], ARGV[4]
+            local now = tonumber(token_text)
+            local token = now
             local value = companion()
-            local token = value and tonumber(string.match(value, '^(%d+) %x+ '))
-            if value and not token then
-              return -10
-            end
-            local left = tonumber(ARGV[2])
-            local again = is_held_by(ARGV[1])
-            if again then
-              left = math.max(left, redis.call('pttl', KEYS[1]))
-            end
-            if not (token and again) then
-              token = math.max((token or 0) + 1, now)
+            if value then
+              token = tonumber(string.match(value, '^(%d+) %x+ '))
+              if not token then
+                return -10
+              end
+              token = again and token or math.max(token + 1, now)
             end
             if token >= 9007199254740992 then
               return -11
+            end
+            if again then
+              left = string.format('%.0f', math.max(left, redis.call('pttl', KEYS[1])))
+            end
+            if again or token > now then
+              token_text = string.format('%.0f', token)
+              keep = string.format('%.0f', math.max(left, math.ceil((token - now) / 1000)) + (ARGV[4] - ARGV[2]))
             end
             """;
 
@@ -123,10 +140,9 @@ final class LockScripts {
      */
     private static final String GRANT =
             """
-            local keep = math.max(left, math.ceil((token - now) / 1000)) + ARGV[4]
-            redis.call('set', KEYS[2], text(token) .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', text(keep))
+            redis.call('set', KEYS[2], token_text .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', keep)
             redis.call('hset', KEYS[1], ARGV[1], '1')
-            local expires = redis.pcall('pexpire', KEYS[1], text(left))
+            local expires = redis.pcall('pexpire', KEYS[1], left)
             if type(expires) == 'table' then
               if not again then
                 redis.call('hdel', KEYS[1], ARGV[1])
@@ -136,68 +152,70 @@ final class LockScripts {
             """;
 
     /**
-     * Functions that add the number of replicas to the reply, if the backend wants it. A grant or renewal
+     * Counts the replicas if the backend wants it, and defines a function that adds their number to the reply. A grant or renewal
      * reads the number before its first write. It is negative if the server does not permit INFO.
      */
-    static final String REPLICAS =
+    static final String COUNT_REPLICAS =
             """
             local replicas = false
-            local function count_replicas(wanted)
-              if wanted == '1' then
-                local facts = redis.pcall('info', 'replication')
-                replicas = type(facts) == 'string' and tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1
-              end
+            if ARGV[#ARGV] == 'WITH_REPLICAS' then
+              local facts = redis.pcall('info', 'replication')
+              replicas = type(facts) == 'string' and tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1
             end
             local function with_replicas(answer)
               return replicas and {answer, replicas} or answer
             end
-            """;
+            """
+                    .replace("WITH_REPLICAS", WITH_REPLICAS);
 
     /**
-     * ARGV: 1 owner, 2 TTL in ms, 3 label, 4 retention in ms, 5 whether to count replicas. Returns the fencing token as text.
+     * ARGV: 1 owner, 2 TTL in ms, 3 label, 4 the TTL plus the retention in ms. Returns the fencing token as text.
      * If another owner holds the lock, the remaining TTL in ms as a number, or -1 for a group of readers. If the object at the
      * key does not expire and so is no lock, a list with its type. If replicas are counted, the token is in a list with their number.
      */
     static final LuaScript ACQUIRE = LuaScript.of(
-            LOCK,
+            KIND,
             COMPANION,
-            REPLICAS,
-            "if kind ~= 'none' and not is_held_by(ARGV[1]) then",
+            "local again = false",
+            "if kind ~= 'none' then",
+            LOCK_FUNCTIONS,
+            "again = is_held_by(ARGV[1])",
+            "if not again then",
             IS_GROUP,
             """
-              write_nothing()
-              return is_group and -1 or remaining_ttl()
+                write_nothing()
+                return is_group and -1 or remaining_ttl()
+              end
             end
             """,
             NEXT_TOKEN,
-            "count_replicas(ARGV[5])",
+            COUNT_REPLICAS,
             GRANT,
-            "return with_replicas(text(token))");
+            "return with_replicas(token_text)");
 
     /**
-     * ARGV: 1 to 5 as in ACQUIRE, 6 the giver.
+     * ARGV: 1 to 4 as in ACQUIRE, 5 the giver.
      * Returns the same as ACQUIRE, but the remaining TTL also for a group, and -1 if the lock is free.
      */
     static final LuaScript HAND_OVER = LuaScript.of(
             LOCK,
             COMPANION,
-            REPLICAS,
             """
-            local given = is_held_by(ARGV[6])
-            if not given and not is_held_by(ARGV[1]) then
+            local given, again = is_held_by(ARGV[5]), is_held_by(ARGV[1])
+            if not given and not again then
               write_nothing()
               return kind == 'none' and -1 or remaining_ttl()
             end
             redis.call('hdel', KEYS[1], 'polylock\\3') -- fails now if HDEL is not permitted: the giver is deleted after the grant
             """,
             NEXT_TOKEN,
-            "count_replicas(ARGV[5])",
+            COUNT_REPLICAS,
             GRANT,
             """
             if given then
-              redis.call('hdel', KEYS[1], ARGV[6])
+              redis.call('hdel', KEYS[1], ARGV[5])
             end
-            return with_replicas(text(token))
+            return with_replicas(token_text)
             """);
 
     /**
@@ -214,21 +232,20 @@ final class LockScripts {
             """;
 
     /**
-     * ARGV: 1 owner, 2 TTL in ms, 3 retention in ms, 4 whether to count replicas. Returns 1 if the lease is renewed, 0 if there
+     * ARGV: 1 owner, 2 TTL in ms, 3 retention in ms. Returns 1 if the lease is renewed, 0 if there
      * is no lock, -1 if it has another owner, and -3 if an RReadWriteLock has taken it too. Never shortens the expiry of a key.
      * If replicas are counted, the 1 is in a list with their number.
      */
     static final LuaScript RENEW = LuaScript.of(
             LOCK,
-            REPLICAS,
             REQUIRE_OWNER,
             """
             if redis.call('hexists', KEYS[1], 'mode') == 1 then
               write_nothing()
               return -3
             end
-            count_replicas(ARGV[4])
             """,
+            COUNT_REPLICAS,
             EXTEND_COMPANION,
             """
             local left = redis.call('pttl', KEYS[1])
@@ -247,46 +264,51 @@ final class LockScripts {
             """;
 
     /**
-     * A function for a lease that has ended early. It lets the companion expire when the retention has passed, counted from now
-     * or from the time that its token stands for, whichever is later. It tolerates a quarter of the retention more, at most 15
-     * minutes, so that the release of a short lease writes only the lock. To be called with {@code pcall}: the lock is free
-     * already, so an error must not fail the script.
+     * For a lease that has ended early. Lets the companion expire when {@code retention} ms have passed, counted from now
+     * or from the time that its token stands for, whichever is later. Tolerates a quarter of the retention more, at most 15
+     * minutes, so that the release of a short lease writes only the lock. The lease has ended already, so an error must not fail the
+     * script.
      */
     static final String SHORTEN_COMPANION =
             """
-            local function shorten_companion(retention)
-              local left = redis.call('pttl', KEYS[2])
-              local token = left > retention + math.min(retention / 4, 900000) and string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
-              if token then
-                local time = redis.call('time')
-                local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention
-                if keep < left then
-                  redis.call('pexpire', KEYS[2], string.format('%.0f', keep))
+            local companion_ttl = redis.pcall('pttl', KEYS[2])
+            if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 4, 900000) then
+              pcall(function()
+                local token = string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
+                if token then
+                  local time = redis.call('time')
+                  local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention
+                  if keep < companion_ttl then
+                    redis.call('pexpire', KEYS[2], string.format('%.0f', keep))
+                  end
                 end
-              end
+              end)
             end
             """;
 
     /**
-     * ARGV: 1 owner, 2 the command that publishes (empty for none), 3 the lock's channel, 4 retention in ms, 5 whether to count
-     * replicas; the answer is then in a list with their number. Returns 1 plus the
+     * ARGV: 1 owner, 2 the command that publishes (empty for none), 3 the lock's channel, 4 retention in ms. Returns 1 plus the
      * number of receivers of the signal if the lock is released, -2 if it is released but the user may not publish, 0 if there is
-     * no lock, and -1 if it has another owner. Redis deletes a hash with its last field.
+     * no lock, and -1 if it has another owner. If replicas are counted, each answer is in a list with their number. Redis deletes a hash
+     * with its last field.
      */
     static final LuaScript RELEASE = LuaScript.of(
             SIGNAL,
-            SHORTEN_COMPANION,
-            REPLICAS,
             """
             local freed = redis.pcall('hdel', KEYS[1], ARGV[1])
             if type(freed) == 'table' and not string.find(freed.err, 'WRONGTYPE', 1, true) then
               return freed
             end
-            count_replicas(ARGV[5])
-            if type(freed) == 'table' or freed == 0 then
+            """,
+            COUNT_REPLICAS,
+            """
+            if freed ~= 1 then
               return with_replicas(freed == 0 and -redis.call('exists', KEYS[1]) or -1)
             end
-            pcall(shorten_companion, ARGV[4])
+            local retention = tonumber(ARGV[4])
+            """,
+            SHORTEN_COMPANION,
+            """
             local receivers = signal(ARGV[2], ARGV[3])
             return with_replicas(type(receivers) == 'table' and -2 or 1 + receivers)
             """);
@@ -320,17 +342,20 @@ final class LockScripts {
             LOCK,
             COMPANION,
             SIGNAL,
-            SHORTEN_COMPANION,
             FIND_HOLDER,
             """
             if string.sub(found[2], 1, #ARGV[4]) ~= ARGV[4] then
               return false
             end
-            if string.find(found[2], '^%x+%-%x+%-%x+%-%x+%-%x+:%d+$') then
-              redis.call('del', KEYS[1])
-              pcall(shorten_companion, ARGV[3])
-              signal(ARGV[1], ARGV[2])
+            if not string.find(found[2], '^%x+%-%x+%-%x+%-%x+%-%x+:%d+$') then
+              return found
             end
+            redis.call('del', KEYS[1])
+            local retention = tonumber(ARGV[3])
+            """,
+            SHORTEN_COMPANION,
+            """
+            signal(ARGV[1], ARGV[2])
             return found
             """);
 

@@ -9,8 +9,7 @@ import io.polylock.internal.support.redis.ReaderGroups;
  * sees an ordinary holder. The name of the field begins with the first eight digits of the owner token that started the group. Its
  * value has the entries of {@link ReaderGroups}.
  *
- * <p>ARGV: 1 owner token, 2 TTL in ms, 3 retention in ms, 4 whether to count replicas, 5 the command that publishes (empty for none),
- * 6 the lock's channel.
+ * <p>ARGV: 1 owner token, 2 TTL in ms, 3 retention in ms, 4 the command that publishes (empty for none), 5 the lock's channel.
  */
 final class ReadScripts {
 
@@ -45,7 +44,6 @@ final class ReadScripts {
     static final LuaScript ACQUIRE = LuaScript.of(
             GROUP,
             LockScripts.COMPANION,
-            LockScripts.REPLICAS,
             LockScripts.SIGNAL,
             """
             local retention = ARGV[3]
@@ -58,11 +56,11 @@ final class ReadScripts {
             end
             """,
             ReaderGroups.REQUIRE_ADMISSION,
-            "count_replicas(ARGV[4])",
+            LockScripts.COUNT_REPLICAS,
             ReaderGroups.GRANT,
             """
             if starts or id ~= group then
-              signal(ARGV[5], ARGV[6])
+              signal(ARGV[4], ARGV[5])
             end
             return with_replicas(text(token))
             """);
@@ -70,14 +68,13 @@ final class ReadScripts {
     /** Renews a member. Returns 1, 0 and -1 as {@link LockScripts#RENEW}. */
     static final LuaScript RENEW = LuaScript.of(
             GROUP,
-            LockScripts.REPLICAS,
             """
             if not own then
               write_nothing()
               return kind == 'none' and 0 or -1
             end
-            count_replicas(ARGV[4])
             """,
+            LockScripts.COUNT_REPLICAS,
             LockScripts.EXTEND_COMPANION,
             ReaderGroups.RENEW,
             "return with_replicas(1)");
@@ -88,23 +85,27 @@ final class ReadScripts {
      */
     static final LuaScript RELEASE = LuaScript.of(
             GROUP,
-            LockScripts.REPLICAS,
             LockScripts.SIGNAL,
-            LockScripts.SHORTEN_COMPANION,
+            LockScripts.COUNT_REPLICAS,
             """
-            count_replicas(ARGV[4])
             if not own then
               write_nothing()
               return with_replicas(kind == 'none' and 0 or -1)
             end
-            if #others > 0 then
+            local others_remain, retention = #others > 0, tonumber(ARGV[3])
+            if others_remain then
               store_members()
-              pcall(shorten_companion, ARGV[3] + last - millis)
+              retention = retention + last - millis
+            else
+              redis.call('hdel', KEYS[1], group .. suffix)
+            end
+            """,
+            LockScripts.SHORTEN_COMPANION,
+            """
+            if others_remain then
               return with_replicas(1)
             end
-            redis.call('hdel', KEYS[1], group .. suffix)
-            pcall(shorten_companion, ARGV[3])
-            return with_replicas(type(signal(ARGV[5], ARGV[6])) == 'table' and -2 or 2)
+            return with_replicas(type(signal(ARGV[4], ARGV[5])) == 'table' and -2 or 2)
             """);
 
     /** Holds back new readers for ARGV[2] ms, if a group holds the lock. Uses only commands that a plain lock uses. */

@@ -3,6 +3,7 @@ package io.polylock.redisson;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.spi.Deadline;
@@ -392,15 +393,15 @@ final class RedissonInternals {
         }
     }
 
-    /**
-     * Arguments are buffers, because Redisson does not quote buffers in its messages, and owner tokens are among the arguments.
-     */
     private Sent write(String script, ScriptRequest request, Function<Object[], RFuture<Object>> command) {
         ScriptCall call = request.call();
         SendGuard guard = new SendGuard(call.keys().size(), request.claim());
-        List<Object> list = new ArrayList<>(List.of(script, guard));
-        list.addAll(call.keys());
-        call.arguments().forEach(text -> list.add(Unpooled.wrappedBuffer(text.getBytes(UTF_8))));
+        List<Object> list =
+                new ArrayList<>(2 + call.keys().size() + call.arguments().size());
+        list.add(buffer(script));
+        list.add(guard);
+        call.keys().forEach(key -> list.add(buffer(key)));
+        call.arguments().forEach(text -> list.add(buffer(text)));
         Object[] parameters = list.toArray();
         CompletableFuture<?> reply;
         try {
@@ -410,6 +411,14 @@ final class RedissonInternals {
         }
         return new Sent(
                 request, reply, guard, () -> breakSilentConnections(call.lockKey(), parameters), Optional.empty());
+    }
+
+    /**
+     * Redisson does not quote buffers in its messages, and owner tokens are among the parameters. It would also copy each text into a
+     * pooled buffer on its network thread.
+     */
+    private static ByteBuf buffer(String parameter) {
+        return Unpooled.wrappedBuffer(parameter.getBytes(UTF_8));
     }
 
     /** Empty while no master is known for the slot of a key. */

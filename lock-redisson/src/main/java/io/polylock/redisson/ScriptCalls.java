@@ -6,52 +6,47 @@ import io.polylock.internal.support.redis.LuaScript;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Builds the {@link ScriptCall} of each operation: its keys and its arguments, with durations in milliseconds. */
 final class ScriptCalls {
 
     private final RedissonInternals internals;
-    private final String countReplicas;
-    private final String countReplicasAtRelease;
+    private final List<String> countReplicas;
+    private final List<String> countReplicasAtRelease;
+    private final Retention retention;
     private final String retentionMillis;
 
     ScriptCalls(RedissonInternals internals, Retention retention) {
+        this.retention = retention;
         this.retentionMillis = retention.millisText();
         this.internals = internals;
-        this.countReplicas = internals.checksReplicas() ? "1" : "0";
-        this.countReplicasAtRelease = internals.checksSentinels() ? "1" : "0";
+        this.countReplicas = internals.checksReplicas() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
+        this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
     }
 
     ScriptCall acquire(LockRequest request) {
-        return call(LockScripts.ACQUIRE, request.name(), grantArguments(request));
+        return call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), countReplicas));
     }
 
     ScriptCall handOver(OwnerToken giver, LockRequest heir) {
-        List<String> arguments = new ArrayList<>(grantArguments(heir));
-        arguments.add(ownerField(giver));
-        return call(LockScripts.HAND_OVER, heir.name(), arguments);
+        List<String> arguments = concat(grantArguments(heir), List.of(ownerField(giver)));
+        return call(LockScripts.HAND_OVER, heir.name(), concat(arguments, countReplicas));
     }
 
     ScriptCall renew(LockRequest request) {
         return call(
                 LockScripts.RENEW,
                 request.name(),
-                List.of(ownerField(request.owner()), ttlMillis(request), retentionMillis, countReplicas));
+                concat(List.of(ownerField(request.owner()), ttlMillis(request), retentionMillis), countReplicas));
     }
 
     ScriptCall release(LockRequest request) {
         String key = internals.key(request.name());
-        return call(
-                LockScripts.RELEASE,
-                key,
-                List.of(
-                        ownerField(request.owner()),
-                        publishCommand(key),
-                        RedissonKeys.channel(key),
-                        retentionMillis,
-                        countReplicasAtRelease));
+        List<String> arguments =
+                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), retentionMillis);
+        return call(LockScripts.RELEASE, key, concat(arguments, countReplicasAtRelease));
     }
 
     ScriptCall acquireRead(LockRequest request) {
@@ -62,7 +57,7 @@ final class ScriptCalls {
         return call(
                 ReadScripts.RENEW,
                 request.name(),
-                List.of(request.owner().value(), ttlMillis(request), retentionMillis, countReplicas));
+                concat(List.of(request.owner().value(), ttlMillis(request), retentionMillis), countReplicas));
     }
 
     ScriptCall releaseRead(LockRequest request) {
@@ -74,18 +69,15 @@ final class ScriptCalls {
                 ReadScripts.HOLD_BACK, request.name(), List.of(request.owner().value(), ttlMillis(request)));
     }
 
-    private ScriptCall signallingRead(LuaScript script, LockRequest request, String count) {
+    private ScriptCall signallingRead(LuaScript script, LockRequest request, List<String> count) {
         String key = internals.key(request.name());
-        return call(
-                script,
-                key,
-                List.of(
-                        request.owner().value(),
-                        ttlMillis(request),
-                        retentionMillis,
-                        count,
-                        publishCommand(key),
-                        RedissonKeys.channel(key)));
+        List<String> arguments = List.of(
+                request.owner().value(),
+                ttlMillis(request),
+                retentionMillis,
+                publishCommand(key),
+                RedissonKeys.channel(key));
+        return call(script, key, concat(arguments, count));
     }
 
     ScriptCall inspect(LockName name) {
@@ -148,8 +140,15 @@ final class ScriptCalls {
     }
 
     private List<String> grantArguments(LockRequest request) {
-        return List.of(
-                ownerField(request.owner()), ttlMillis(request), request.label(), retentionMillis, countReplicas);
+        String companionTtl =
+                Long.toString(request.ttlMillis() + retention.duration().toMillis());
+        return List.of(ownerField(request.owner()), ttlMillis(request), request.label(), companionTtl);
+    }
+
+    private static List<String> concat(List<String> first, List<String> second) {
+        return second.isEmpty()
+                ? first
+                : Stream.concat(first.stream(), second.stream()).toList();
     }
 
     private static String ttlMillis(LockRequest request) {
