@@ -30,11 +30,17 @@ final class ScriptQueues implements AutoCloseable {
         RELEASE
     }
 
-    /** The size of a usual request. It only limits a batch, because Netty's writes do not block. */
-    private static final int BYTES = 160;
+    /**
+     * The size of a usual request. Netty's writes do not block, so it only limits a batch to 128 requests: the manager must be able to
+     * undo the batches of all senders of a queue.
+     */
+    private static final int BYTES = 256;
 
     /** With more callers, requests that travel alone cost more processor time than they save waiting time, whatever the pool. */
     private static final int MOST_CALLERS_ALONE = 16;
+
+    /** For each queue. With three, many requests would wait for a round trip while the server is idle. */
+    private static final int MOST_SENDERS = 5;
 
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
@@ -126,8 +132,8 @@ final class ScriptQueues implements AutoCloseable {
 
     private RequestQueue<Supplier<ScriptCall>, Object> newQueue(
             int connections, RequestQueue.Shared shared, Repetitions repetitions) {
-        return new RequestQueue<>(
-                connections, shared, call -> BYTES, batch -> new QueuedBatch(executor, acknowledgement, repetitions)
-                        .run(batch));
+        return new RequestQueue<>(connections, MOST_SENDERS, shared, call -> BYTES, batch -> new QueuedBatch(
+                        executor, acknowledgement, repetitions)
+                .run(batch));
     }
 }

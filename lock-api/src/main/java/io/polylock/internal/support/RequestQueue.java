@@ -31,8 +31,11 @@ import java.util.function.ToIntFunction;
  */
 public final class RequestQueue<C, R> {
 
-    /** More senders shorten the wait for the next batch, but their smaller batches cost more processor time on both sides. */
-    private static final int MOST_SENDERS = 3;
+    /**
+     * These senders start for any request. A further one starts only for a whole share, because small batches cost more processor time
+     * on both sides than they save waiting time.
+     */
+    private static final int USUAL_SENDERS = 3;
 
     /** A queue up to this length is one batch, because a further batch would cost more processor time than it saves waiting time. */
     private static final int LEAST_SHARE = 32;
@@ -43,6 +46,7 @@ public final class RequestQueue<C, R> {
     public static final int MOST_BYTES = 32 * 1024;
 
     private final int connections;
+    private final int mostSenders;
     private final Shared shared;
     private final DeadlineTimer timer;
     private final ToIntFunction<C> bytes;
@@ -52,6 +56,7 @@ public final class RequestQueue<C, R> {
     private final Queue<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
     private int onCallerThreads;
     private int inBatches;
+    private int batches;
     private int senders;
 
     /**
@@ -75,7 +80,18 @@ public final class RequestQueue<C, R> {
      */
     public RequestQueue(
             int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
+        this(connections, USUAL_SENDERS, shared, bytes, runBatch);
+    }
+
+    /** Creates a queue that may have more than the usual three senders, while their shares wait and connections are free. */
+    public RequestQueue(
+            int connections,
+            int mostSenders,
+            Shared shared,
+            ToIntFunction<C> bytes,
+            Consumer<List<BatchedRequest<C, R>>> runBatch) {
         this.connections = connections;
+        this.mostSenders = mostSenders;
         this.shared = shared;
         this.timer = new DeadlineTimer(shared.timer);
         this.bytes = bytes;
@@ -175,7 +191,7 @@ public final class RequestQueue<C, R> {
 
     private void startSender() {
         synchronized (this) {
-            if (waiting.isEmpty() || senders == MOST_SENDERS || onCallerThreads + senders >= connections) {
+            if (!needsSender() || senders == mostSenders || onCallerThreads + senders >= connections) {
                 return;
             }
             senders++;
@@ -185,6 +201,14 @@ public final class RequestQueue<C, R> {
         } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
             senderFailed(closedOrNoThread);
         }
+    }
+
+    private synchronized boolean needsSender() {
+        if (senders < USUAL_SENDERS) {
+            return !waiting.isEmpty();
+        }
+        int withoutBatch = senders - batches;
+        return waiting.size() >= LEAST_SHARE * (withoutBatch + 1) && shared.freeConnections.get() > withoutBatch;
     }
 
     private void sendUntilEmpty() {
@@ -212,20 +236,24 @@ public final class RequestQueue<C, R> {
             shared.freeConnections.incrementAndGet();
             synchronized (this) {
                 inBatches -= batch.size();
+                batches--;
             }
         }
     }
 
     /**
      * Divides the open requests evenly among the senders, so that the store works on one batch while the client handles the replies of
-     * another. An empty batch ends the sender.
+     * another. An empty batch ends the sender. A short queue is left to the usual senders, if they all have a batch under way.
      */
     private synchronized List<BatchedRequest<C, R>> nextBatch() {
         int share = (waiting.size() + inBatches + senders - 1) / senders;
-        List<BatchedRequest<C, R>> batch = takeBatch(waiting, Math.max(LEAST_SHARE, share));
+        boolean isSurplus = batches >= USUAL_SENDERS && waiting.size() < LEAST_SHARE;
+        List<BatchedRequest<C, R>> batch = isSurplus ? List.of() : takeBatch(waiting, Math.max(LEAST_SHARE, share));
         inBatches += batch.size();
         if (batch.isEmpty()) {
             senders--;
+        } else {
+            batches++;
         }
         return batch;
     }

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -66,6 +67,65 @@ class RequestQueueTest {
         assertThat(sent).isEqualTo(queued);
     }
 
+    @Test
+    void aFurtherSenderStartsOnlyForAWholeShareAndAFreeConnection() {
+        assertThat(sendersBesideThreeBatches(8, 31)).isZero();
+        assertThat(sendersBesideThreeBatches(8, 32)).isEqualTo(1);
+        assertThat(sendersBesideThreeBatches(8, 63)).isEqualTo(1);
+        assertThat(sendersBesideThreeBatches(8, 500)).isEqualTo(2);
+        assertThat(sendersBesideThreeBatches(4, 500)).isEqualTo(1);
+        assertThat(sendersBesideThreeBatches(3, 500)).isZero();
+    }
+
+    @Test
+    void aFurtherSenderLeavesAShortQueueToTheUsualSenders() {
+        List<Integer> sizes = new ArrayList<>();
+        List<Integer> untilItEnded = new ArrayList<>();
+        CompletableFuture<RequestQueue<String, String>> queue = new CompletableFuture<>();
+        queue.complete(newQueueOfFiveSenders(8, batch -> sizes.add(batch.size()), () -> {
+            fill(queue.join(), 40);
+            senders.remove().run();
+            untilItEnded.addAll(sizes);
+        }));
+
+        fill(queue.join(), 1);
+        senders.remove().run();
+
+        assertThat(untilItEnded).containsExactly(1, 1, 1, 32);
+        assertThat(sizes).containsExactly(1, 1, 1, 32, 8);
+    }
+
+    private int sendersBesideThreeBatches(int freeConnections, int requests) {
+        AtomicInteger started = new AtomicInteger(-1);
+        CompletableFuture<RequestQueue<String, String>> queue = new CompletableFuture<>();
+        queue.complete(newQueueOfFiveSenders(freeConnections, batch -> {}, () -> {
+            fill(queue.join(), requests);
+            started.set(senders.size());
+            senders.clear();
+        }));
+        fill(queue.join(), 1);
+        senders.remove().run();
+        return started.get();
+    }
+
+    /** The first request leads to three batches of one request each. The step runs while all three are under way. */
+    private RequestQueue<String, String> newQueueOfFiveSenders(
+            int freeConnections, Consumer<List<BatchedRequest<String, String>>> onBatch, Runnable step) {
+        AtomicInteger batches = new AtomicInteger();
+        CompletableFuture<RequestQueue<String, String>> queue = new CompletableFuture<>();
+        queue.complete(new RequestQueue<>(8, 5, shared(freeConnections), String::length, batch -> {
+            onBatch.accept(batch);
+            int number = batches.incrementAndGet();
+            if (number < 3) {
+                fill(queue.join(), 1);
+                senders.remove().run();
+            } else if (number == 3) {
+                step.run();
+            }
+        }));
+        return queue.join();
+    }
+
     /** Returns the sizes of the batches. Each sender runs while the batch of the one before it is under way. */
     private List<Integer> batchesUnderWay(int connections, int requests) {
         List<Integer> sizes = new ArrayList<>();
@@ -88,10 +148,13 @@ class RequestQueueTest {
 
     private RequestQueue<String, String> newQueue(
             int connections, Consumer<List<BatchedRequest<String, String>>> runBatch) {
+        return new RequestQueue<>(connections, shared(connections), String::length, runBatch);
+    }
+
+    private RequestQueue.Shared shared(int freeConnections) {
         var store = new BatchedRequest.Store(
                 () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "late"));
-        var shared = new RequestQueue.Shared(
-                new AtomicInteger(connections), senders::add, DaemonThreads.timer("timer"), store);
-        return new RequestQueue<>(connections, shared, String::length, runBatch);
+        return new RequestQueue.Shared(
+                new AtomicInteger(freeConnections), senders::add, DaemonThreads.timer("timer"), store);
     }
 }
