@@ -132,6 +132,7 @@ final class CheckedManager {
                 new EngineSettings.Undo(
                         pause.orElse(usual.undo().firstRetryDelay()),
                         pause.orElse(usual.undo().maxRetryDelay()),
+                        Math.min(undoCapacity, usual.undo().budget()),
                         undoCapacity),
                 usual.threads());
     }

@@ -31,8 +31,8 @@ final class ScriptQueues implements AutoCloseable {
     }
 
     /**
-     * The size of a usual request. Netty's writes do not block, so it only limits a batch to 128 requests: the manager must be able to
-     * undo the batches of all senders of a queue.
+     * The size of a usual request. Netty's writes do not block, so it only limits a batch to 128 requests, which are all unknown if
+     * its connection breaks.
      */
     private static final int BYTES = 256;
 

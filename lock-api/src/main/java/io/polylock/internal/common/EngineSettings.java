@@ -54,9 +54,11 @@ public record EngineSettings(
      *
      * @param firstRetryDelay the time until a release without an answer is repeated, which doubles with each attempt
      * @param maxRetryDelay the longest time between these attempts
-     * @param capacity the number of undos that may run at the same time
+     * @param budget the number of undos for a server that asynchronous requests in flight may add up to
+     * @param capacity the number of undos for a server that may run at the same time. It is far above the budget, because each blocking
+     *     caller and each holder can add one
      */
-    public record Undo(Duration firstRetryDelay, Duration maxRetryDelay, int capacity) {}
+    public record Undo(Duration firstRetryDelay, Duration maxRetryDelay, int budget, int capacity) {}
 
     /**
      * The numbers of threads, which start when they are needed.
@@ -82,7 +84,7 @@ public record EngineSettings(
             new Polling(Duration.ofMillis(10), Duration.ofSeconds(1), Duration.ofSeconds(5), 0.2),
             new Handovers(
                     16, Duration.ofMillis(50), Duration.ofMillis(5), Duration.ofMillis(500), Duration.ofSeconds(15)),
-            new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024),
+            new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024, 16_384),
             new Threads(2, 8, 2, 4, 2, 4));
 
     /** The drift for a TTL in nanoseconds, rounded up. */

@@ -101,7 +101,7 @@ public final class UndoQueue {
      * outage are the most likely to have arrived.
      */
     private Optional<Entry> surplus(String server) {
-        if (room(server) >= 0) {
+        if (running(server) <= engineSettings.undo().capacity()) {
             return Optional.empty();
         }
         return entries.values().stream()
@@ -128,10 +128,14 @@ public final class UndoQueue {
                         + "' may stay locked until its TTL of " + entry.request.ttl() + " ends");
     }
 
-    /** The number of further undos for a server that fit into the queue. */
+    /** The number of further undos for a server that fit into the budget of asynchronous requests. May be negative. */
     public int room(String server) {
+        return engineSettings.undo().budget() - running(server);
+    }
+
+    private int running(String server) {
         synchronized (entries) {
-            return engineSettings.undo().capacity() - entriesPerServer.getOrDefault(server, 0);
+            return entriesPerServer.getOrDefault(server, 0);
         }
     }
 

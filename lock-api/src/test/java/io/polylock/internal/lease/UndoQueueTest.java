@@ -14,14 +14,18 @@ import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class UndoQueueTest {
+
+    private static final int CAPACITY = 16_384;
 
     @AutoClose
     private final EngineFixture engineFixture = new EngineFixture();
@@ -142,16 +146,39 @@ class UndoQueueTest {
     }
 
     @Test
-    void hasACapacityOf1024Undos() {
+    void dropsTheUndosAboveItsCapacity() {
         loseAcquireAnswers();
         engineFixture.backend.onRelease(step -> {
             throw ScriptedBackend.noAnswer();
         });
-        for (int i = 0; i < 1_100; i++) {
+        for (int i = 0; i < CAPACITY + 100; i++) {
             acquireWithUnknownOutcome(engineFixture.manager.lock("lock " + i));
         }
-        engineFixture.clock.advance(Duration.ofSeconds(10));
-        assertThat(ownersOfReleases()).hasSize(1_024);
+        engineFixture.clock.advance(Duration.ZERO);
+        assertThat(ownersOfReleases()).hasSize(CAPACITY);
+    }
+
+    @Test
+    void undoesTheRequestsOfThousandsOfBlockingCallers() {
+        List<String> names =
+                IntStream.range(0, 4_000).mapToObj(i -> "lock " + i).toList();
+        List<Lease> leases = names.subList(0, 2_000).stream()
+                .map(name -> engineFixture.acquire(engineFixture.manager.lock(name)))
+                .toList();
+        loseAcquireAnswers();
+        engineFixture.backend.onRelease(step -> {
+            throw ScriptedBackend.noAnswer();
+        });
+        names.subList(2_000, 4_000).forEach(name -> acquireWithUnknownOutcome(engineFixture.manager.lock(name)));
+        leases.forEach(Lease::release);
+
+        engineFixture.backend.onRelease(Supplier::get);
+        engineFixture.clock.advance(Duration.ofSeconds(1));
+
+        assertThat(names.stream()
+                        .filter(name -> engineFixture.manager.holder(name).isPresent())
+                        .count())
+                .isZero();
     }
 
     @Test
@@ -168,7 +195,7 @@ class UndoQueueTest {
         engineFixture.clock.advance(Duration.ofSeconds(1));
 
         assertThat(engineFixture.holder()).isEmpty();
-        assertThat(ownersOfReleases()).hasSizeBetween(1_024, 1_025);
+        assertThat(ownersOfReleases()).hasSizeBetween(CAPACITY, CAPACITY + 1);
     }
 
     @Test
@@ -184,7 +211,7 @@ class UndoQueueTest {
     }
 
     private void fillQueue() {
-        for (int i = 0; i < 1_024; i++) {
+        for (int i = 0; i < CAPACITY; i++) {
             acquireWithUnknownOutcome(engineFixture.manager.lock("lock " + i));
         }
     }
@@ -192,14 +219,14 @@ class UndoQueueTest {
     @Test
     void aFinishedUndoMakesRoomForAnother() {
         loseAcquireAnswers();
-        for (int i = 0; i < 1_100; i++) {
+        for (int i = 0; i < CAPACITY + 100; i++) {
             acquireWithUnknownOutcome(engineFixture.manager.lock("lock " + i));
-            if (i == 1_000) {
+            if (i == CAPACITY - 10) {
                 engineFixture.clock.advance(Duration.ofSeconds(3));
             }
         }
         engineFixture.clock.advance(Duration.ofSeconds(3));
-        assertThat(ownersOfReleases()).hasSize(1_100);
+        assertThat(ownersOfReleases()).hasSize(CAPACITY + 100);
     }
 
     @Test
@@ -208,7 +235,7 @@ class UndoQueueTest {
             throw ScriptedBackend.noAnswer();
         });
         Lease lease = engineFixture.acquire();
-        for (int i = 0; i < 1_030; i++) {
+        for (int i = 0; i < CAPACITY + 10; i++) {
             lease.release();
         }
         loseAcquireAnswers();
