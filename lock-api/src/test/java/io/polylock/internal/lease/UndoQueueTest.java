@@ -154,7 +154,7 @@ class UndoQueueTest {
         for (int i = 0; i < CAPACITY + 100; i++) {
             acquireWithUnknownOutcome(engineFixture.manager.lock("lock " + i));
         }
-        engineFixture.clock.advance(Duration.ZERO);
+        engineFixture.clock.advance(Duration.ofMillis(100));
         assertThat(ownersOfReleases()).hasSize(CAPACITY);
     }
 
