@@ -83,8 +83,8 @@ class RedissonReplicasIT {
             locks.lock("warm").acquire(ANSWER_WITHIN).close();
             sentinels.replica().pause();
 
-            assertThatExceptionOfType(LockBackendException.class)
-                    .isThrownBy(() -> locks.lock("undone").acquire(Duration.ofSeconds(1)));
+            // one attempt, because a second one can overtake the undo and find the lock taken
+            assertUnacknowledged(locks.lock("undone")::tryAcquire);
 
             Eventually.until(
                     Duration.ofSeconds(20), () -> !client.getLock("undone").isLocked());
