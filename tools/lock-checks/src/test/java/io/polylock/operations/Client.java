@@ -37,6 +37,9 @@ final class Client implements AutoCloseable {
     private static final Duration WAIT = Duration.ofSeconds(2);
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
+    /** A manager keeps more, but the few threads of a client must not need them. Further ones count as dropped. */
+    private static final int MOST_UNDOS = 1_024;
+
     private final String name;
     private final History history;
     private final Traffic traffic;
@@ -45,6 +48,7 @@ final class Client implements AutoCloseable {
     private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicInteger names = new AtomicInteger();
+    private final AtomicInteger runningUndos = new AtomicInteger();
     private final AtomicInteger droppedUndos = new AtomicInteger();
     private final Queue<Call> waits = new ConcurrentLinkedQueue<>();
     private volatile boolean cutOff;
@@ -57,7 +61,8 @@ final class Client implements AutoCloseable {
         this.manager = opener.apply(ManagerOptions.DEFAULTS.withListener(new LockListener() {
             @Override
             public void undo(LockEvent.Undo event) {
-                if (event.step() == LockEvent.UndoStep.GIVEN_UP) {
+                int running = runningUndos.addAndGet(event.step() == LockEvent.UndoStep.STARTED ? 1 : -1);
+                if (event.step() == LockEvent.UndoStep.GIVEN_UP || running > MOST_UNDOS) {
                     droppedUndos.incrementAndGet();
                 }
             }

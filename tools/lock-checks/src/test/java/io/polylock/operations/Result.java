@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param refused the calls that had failed or released their lock, and whose lock was still taken after the procedure
  * @param failures the calls that have tried a free lock since the start of the procedure, and did not get it
  * @param longestWait the call that has waited longest for a free lock
- * @param droppedUndos the number of undos that a manager gave up
+ * @param droppedUndos the number of undos that a manager gave up, or that exceeded the limit of its {@link Client}
  * @param connectionsLeft the number of connections after all managers were closed
  */
 record Result(
