@@ -193,7 +193,7 @@ final class Trial implements AutoCloseable {
         }
         history.kept().forEach(Holding::release);
         close();
-        await(GRACE, () -> deployment.clientConnections() == 0);
+        int connectionsLeft = connectionsLeft();
         return new Result(
                 start,
                 history.grants(),
@@ -208,7 +208,12 @@ final class Trial implements AutoCloseable {
                 history.failuresSince(start),
                 longestWait,
                 droppedUndos,
-                deployment.clientConnections());
+                connectionsLeft);
+    }
+
+    /** Does not count again after it has found none: a sentinel that reconnects looks like a client until it has sent its name. */
+    private int connectionsLeft() {
+        return await(GRACE, () -> deployment.clientConnections() == 0) ? 0 : deployment.clientConnections();
     }
 
     /** A lease has survived when it is renewed after the procedure. That of a client that is cut off must end. */
