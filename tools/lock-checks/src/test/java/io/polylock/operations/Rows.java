@@ -112,7 +112,7 @@ final class Rows {
         return Stream.concat(
                 replicated("PostgreSQL, synchronous standby", PostgresPair::start),
                 Stream.of(new Row<>(
-                        "PostgreSQL, PgBouncer",
+                        "PostgreSQL, PgBouncer, `server_login_retry = 1`",
                         "`PAUSE` for 5 s, restart, `RESUME`",
                         PgBouncerDeployment::new,
                         PgBouncerDeployment::restartBehindPause,

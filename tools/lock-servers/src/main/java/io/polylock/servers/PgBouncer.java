@@ -26,6 +26,8 @@ public final class PgBouncer implements AutoCloseable {
             pool_mode = transaction
             default_pool_size = %s
             ignore_startup_parameters = extra_float_digits
+            ; A pause that interrupts a login to the server counts as a failed login. The default then waits 15 s.
+            server_login_retry = 1
             """;
 
     private final ServerLifecycle<PgBouncerProcess> lifecycle;
