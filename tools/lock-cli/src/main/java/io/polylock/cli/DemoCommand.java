@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class DemoCommand implements Callable<Integer> {
 
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -124,7 +124,9 @@ final class DemoCommand implements Callable<Integer> {
         String lockName = "polylock-demo/"
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
         DemoOptions options = new DemoOptions(storeUrl, lockName, workers, Duration.ofSeconds(seconds), ignoreOwners);
-        checkStore(options);
+        if (url.isPresent()) {
+            checkStore(options);
+        }
         DemoOutput output = new DemoOutput(System.out, Main.ansi());
         introduce(output, options);
         DemoFiles files = DemoFiles.create();
@@ -165,7 +167,10 @@ final class DemoCommand implements Callable<Integer> {
         output.line("");
     }
 
-    /** Opens the store once, so that a wrong URL is reported once and not by every worker. */
+    /**
+     * Opens the store of {@code --url} once, so that a wrong URL is reported once and not by every worker. A store that the demo
+     * has started is not checked, because the first request of a JVM can be late on a busy machine, and the workers repeat it.
+     */
     private void checkStore(DemoOptions options) throws InterruptedException {
         ManagerOptions managerOptions =
                 ManagerOptions.DEFAULTS.withAnswerWithin(ANSWER_WITHIN).withCloseGrace(Duration.ZERO);
