@@ -122,7 +122,8 @@ public final class LockManager implements AutoCloseable {
      * @param wait the longest time to wait for all locks together: not negative; zero means one attempt for each lock
      * @param options sets the options of each lock, for example {@code lock -> lock.withTtl(ttl)}
      * @return one lease for each lock
-     * @throws LockTimeoutException if another owner held one of the locks until the end of the wait
+     * @throws LockTimeoutException if another owner held one of the locks until the end of the wait, or if earlier
+     *     requests of the call used up the wait
      * @throws LockBackendException if the store did not answer until the end of the wait, or refused a request
      * @throws LeaseLostException if a lease was lost during the wait for the other locks
      * @throws InterruptedException if the thread was interrupted

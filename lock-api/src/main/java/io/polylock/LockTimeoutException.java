@@ -6,8 +6,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown if another owner held the lock until the end of a wait. The caller holds no lease. If a request of the same
- * wait has an unknown outcome, the manager releases in the background what the store may have granted.
+ * Thrown if another owner held the lock until the end of a wait, or if a call for several locks used up its wait before it
+ * got all of them. The caller holds no lease. If a request of the same wait has an unknown outcome, the manager releases
+ * in the background what the store may have granted.
  */
 public final class LockTimeoutException extends LockException {
 
@@ -46,6 +47,28 @@ public final class LockTimeoutException extends LockException {
         // The fields are nullable, because an Optional is not serializable.
         this.freeIn = freeIn.orElse(null);
         this.holderLabel = holderLabel.orElse(null);
+    }
+
+    private LockTimeoutException(String message, String lockName, Duration waited) {
+        super(message);
+        this.lockName = lockName;
+        this.waited = waited;
+        this.freeIn = null;
+        this.holderLabel = null;
+    }
+
+    /**
+     * Creates the exception for one of several locks, if the call had no time left to wait for it. The lock may be free.
+     *
+     * @param lockName the name of the lock
+     * @param waited the time that the caller waited
+     */
+    public static LockTimeoutException ofUsedUpWait(String lockName, Duration waited) {
+        return new LockTimeoutException(
+                "lock '" + lockName + "' was not acquired within " + waited
+                        + ": earlier requests of the call used up the wait; wait longer",
+                lockName,
+                waited);
     }
 
     /**

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -111,7 +110,7 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
         }
         Duration elapsed = wait.minus(remaining);
         context.eventPublisher().timedOut(name, elapsed.toNanos());
-        throw new LockTimeoutException(name.value(), elapsed, Optional.empty(), Optional.empty());
+        throw LockTimeoutException.ofUsedUpWait(name.value(), elapsed);
     }
 
     /** Continues in the background after a time, at most that of a request, or after a missing answer. */

@@ -123,13 +123,15 @@ class AcquireAllTest {
     }
 
     @Test
-    void locksAreNotRequestedAfterTheDeadline() {
+    void locksAreNotRequestedAfterTheDeadline() throws Exception {
         engineFixture.backend.onAcquire(step -> {
             engineFixture.blockFor(Duration.ofSeconds(2));
             return step.get();
         });
-        assertThatThrownBy(() -> engineFixture.run(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
-                .hasCauseInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.failureOf(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
+                .isInstanceOf(LockTimeoutException.class)
+                .hasMessage(
+                        "lock 'c' was not acquired within PT4S: earlier requests of the call used up the wait; wait longer");
         assertThat(names(engineFixture.backend.acquires)).containsExactly("a", "b");
         assertThat(held()).isEmpty();
     }
