@@ -50,8 +50,8 @@ class SeveralAnnotationsTest {
     }
 
     static class Bank extends Base {
-        @Locked(value = "transfers", key = "#request", waitFor = "10ms")
-        @Locked(value = "accounts", key = "{#from, #to}", waitFor = "10ms", ttl = "1h")
+        @Locked(value = "transfers", key = "#request", waitFor = "0s")
+        @Locked(value = "accounts", key = "{#from, #to}", waitFor = "0s", ttl = "1h")
         public void transfer(int request, int from, int to, Runnable work) {
             work.run();
         }
