@@ -117,9 +117,9 @@ class CallerClassLoaderTest {
 
         try (LockManager observed = inApplication(() -> LockManager.open("memory:caller-class-loader", options))) {
             observed.lock("a").acquire(WAIT).close();
-        }
 
-        assertThat(event.get().loader).isSameAs(application);
+            assertThat(event.get().loader).isSameAs(application);
+        }
     }
 
     @Test

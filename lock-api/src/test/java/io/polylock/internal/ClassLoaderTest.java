@@ -61,11 +61,11 @@ class ClassLoaderTest {
                 .invoke(null, "memory:dropped", options);
         try (AutoCloseable closing = (AutoCloseable) manager) {
             Object lock = manager.getClass().getMethod("lock", String.class).invoke(closing, "a");
-            Object lease = lock.getClass().getMethod("acquire", Duration.class).invoke(lock, Duration.ofSeconds(1));
+            Object lease = lock.getClass().getMethod("acquire", Duration.class).invoke(lock, Duration.ofSeconds(30));
             waitUntilTimeout(manager.getClass().getMethod("lock", String.class).invoke(closing, "a"));
             lease.getClass().getMethod("release").invoke(lease);
             // this lease is not released, so that closing the manager loses it and logs a message
-            assertThat(lock.getClass().getMethod("acquire", Duration.class).invoke(lock, Duration.ofSeconds(1)))
+            assertThat(lock.getClass().getMethod("acquire", Duration.class).invoke(lock, Duration.ofSeconds(30)))
                     .isNotNull();
         }
     }

@@ -5,6 +5,7 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
+import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
@@ -76,32 +77,48 @@ public final class EngineFixture implements AutoCloseable {
 
     /** Creates a manager on a store that does not have these features. */
     EngineFixture(Set<Class<? extends BackendFeature>> missing) {
-        this(clock -> clock, missing, backend -> backend);
+        this(clock -> clock, missing, backend -> backend, EngineSettings.DEFAULTS);
     }
 
     /** Creates a manager on a store with several servers. */
     EngineFixture(Set<Class<? extends BackendFeature>> missing, Sharding sharding) {
-        this(clock -> clock, missing, backend -> DelegatingBackend.withFeature(backend, Sharding.class, sharding));
+        this(
+                clock -> clock,
+                missing,
+                backend -> DelegatingBackend.withFeature(backend, Sharding.class, sharding),
+                EngineSettings.DEFAULTS);
     }
 
     static EngineFixture withoutFeature(Class<? extends BackendFeature> missing) {
         return new EngineFixture(Set.of(missing));
     }
 
+    /** Creates a manager whose undo queue is full after few requests. */
+    public static EngineFixture withUndoCapacity(int capacity, LockListener... listeners) {
+        EngineSettings usual = EngineSettings.DEFAULTS;
+        EngineSettings.Undo undo = new EngineSettings.Undo(
+                usual.undo().firstRetryDelay(), usual.undo().maxRetryDelay(), capacity, capacity);
+        EngineSettings settings = new EngineSettings(
+                usual.drift(), usual.renewal(), usual.polling(), usual.handovers(), undo, usual.threads());
+        return new EngineFixture(clock -> clock, Set.of(), backend -> backend, settings, listeners);
+    }
+
     /** Creates a manager that uses a wrapper of the virtual clock. */
     EngineFixture(Function<VirtualClock, LockClock> engineClock, LockListener... listeners) {
-        this(engineClock, Set.of(), backend -> backend, listeners);
+        this(engineClock, Set.of(), backend -> backend, EngineSettings.DEFAULTS, listeners);
     }
 
     private EngineFixture(
             Function<VirtualClock, LockClock> engineClock,
             Set<Class<? extends BackendFeature>> missing,
             UnaryOperator<LockBackend> wrapper,
+            EngineSettings engineSettings,
             LockListener... listeners) {
         backend = new ScriptedBackend(MemoryLockBackend.of(store), clock, missing);
-        manager = LockManager.of(
+        manager = ManagerAccess.on(new Engine(
                 wrapper.apply(backend),
-                new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, engineClock.apply(clock), List.of(listeners)));
+                new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, engineClock.apply(clock), List.of(listeners)),
+                engineSettings));
         lock = manager.lock(NAME);
     }
 

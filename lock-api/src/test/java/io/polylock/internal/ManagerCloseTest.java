@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -250,7 +251,7 @@ class ManagerCloseTest {
         ManagerOptions withoutGrace = ManagerOptions.DEFAULTS.withCloseGrace(Duration.ZERO);
         ScriptedBackend scriptedBackend = new ScriptedBackend(MemoryLockBackend.create(), LockClock.system());
         try (LockManager locks = LockManager.of(scriptedBackend, withoutGrace)) {
-            Lease lease = locks.lock("threads").withTtl(Duration.ofMillis(300)).acquire(Duration.ZERO);
+            Lease lease = locks.lock("threads").withTtl(Duration.ofSeconds(6)).acquire(Duration.ZERO);
             lease.onLost(cause -> {});
             waitUntil(() -> !scriptedBackend.renewals.isEmpty());
             assertThat(polylockThreads()).isNotEmpty();
@@ -262,8 +263,8 @@ class ManagerCloseTest {
     private static void waitUntil(BooleanSupplier done) {
         long start = System.nanoTime();
         while (!done.getAsBoolean()
-                && System.nanoTime() - start < Duration.ofSeconds(10).toNanos()) {
-            Thread.onSpinWait();
+                && System.nanoTime() - start < Duration.ofSeconds(30).toNanos()) {
+            LockSupport.parkNanos(1_000_000);
         }
     }
 

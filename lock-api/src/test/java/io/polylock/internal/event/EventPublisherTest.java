@@ -16,7 +16,6 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.internal.EngineFixture;
 import io.polylock.internal.RecordingListener;
 import io.polylock.internal.ScriptedBackend;
-import io.polylock.internal.common.EngineSettings;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -30,10 +29,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class EventPublisherTest {
 
+    private static final int UNDO_CAPACITY = 16;
+
     private final RecordingListener listener = new RecordingListener();
 
     @AutoClose
-    private final EngineFixture engineFixture = new EngineFixture(listener);
+    private final EngineFixture engineFixture = EngineFixture.withUndoCapacity(UNDO_CAPACITY, listener);
 
     private void deliverEvents() {
         engineFixture.clock.advance(Duration.ZERO);
@@ -320,9 +321,8 @@ class EventPublisherTest {
         engineFixture.backend.onRelease(step -> {
             throw ScriptedBackend.noAnswer();
         });
-        for (int i = 0; i < EngineSettings.DEFAULTS.undo().capacity(); i++) {
+        for (int i = 0; i < UNDO_CAPACITY; i++) {
             acquireWithUnknownOutcome("lock " + i);
-            deliverEvents(); // a listener misses events if too many are waiting
         }
         acquireWithUnknownOutcome("one more");
         deliverEvents();

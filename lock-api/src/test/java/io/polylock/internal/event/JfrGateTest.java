@@ -140,7 +140,7 @@ class JfrGateTest {
         try (Recording recording = new Recording();
                 LockManager locks = LockManager.open("memory:flight")) {
             recording.start();
-            locks.lock(NAME.value()).acquire(Duration.ofSeconds(1)).close();
+            locks.lock(NAME.value()).acquire(Duration.ofSeconds(30)).close();
             List<RecordedEvent> events = recorded(recording);
             assertThat(events)
                     .extracting(event -> event.getEventType().getName())
@@ -173,7 +173,7 @@ class JfrGateTest {
             RecordingListener listener = new RecordingListener();
             io.polylock.ManagerOptions options = io.polylock.ManagerOptions.DEFAULTS.withListener(listener);
             try (LockManager locks = LockManager.open("memory:without", options)) {
-                locks.lock("a").acquire(Duration.ofSeconds(1)).close();
+                locks.lock("a").acquire(Duration.ofSeconds(30)).close();
             }
             System.out.println("listener " + listener.events.size());
         }

@@ -25,10 +25,10 @@ import org.junit.jupiter.api.Test;
 
 class UndoQueueTest {
 
-    private static final int CAPACITY = 16_384;
+    private static final int CAPACITY = 128;
 
     @AutoClose
-    private final EngineFixture engineFixture = new EngineFixture();
+    private final EngineFixture engineFixture = EngineFixture.withUndoCapacity(CAPACITY);
 
     private void acquireWithUnknownOutcome() {
         acquireWithUnknownOutcome(engineFixture.lock);
@@ -41,7 +41,11 @@ class UndoQueueTest {
     }
 
     private void loseAcquireAnswers() {
-        engineFixture.backend.onAcquire(step -> {
+        loseAcquireAnswers(engineFixture);
+    }
+
+    private static void loseAcquireAnswers(EngineFixture fixture) {
+        fixture.backend.onAcquire(step -> {
             throw new LockBackendException(Outcome.UNKNOWN, "answer lost: " + step.get());
         });
     }
@@ -160,25 +164,27 @@ class UndoQueueTest {
 
     @Test
     void undoesTheRequestsOfThousandsOfBlockingCallers() {
-        List<String> names =
-                IntStream.range(0, 4_000).mapToObj(i -> "lock " + i).toList();
-        List<Lease> leases = names.subList(0, 2_000).stream()
-                .map(name -> engineFixture.acquire(engineFixture.manager.lock(name)))
-                .toList();
-        loseAcquireAnswers();
-        engineFixture.backend.onRelease(step -> {
-            throw ScriptedBackend.noAnswer();
-        });
-        names.subList(2_000, 4_000).forEach(name -> acquireWithUnknownOutcome(engineFixture.manager.lock(name)));
-        leases.forEach(Lease::release);
+        try (EngineFixture usual = new EngineFixture()) {
+            List<String> names =
+                    IntStream.range(0, 4_000).mapToObj(i -> "lock " + i).toList();
+            List<Lease> leases = names.subList(0, 2_000).stream()
+                    .map(name -> usual.acquire(usual.manager.lock(name)))
+                    .toList();
+            loseAcquireAnswers(usual);
+            usual.backend.onRelease(step -> {
+                throw ScriptedBackend.noAnswer();
+            });
+            names.subList(2_000, 4_000).forEach(name -> acquireWithUnknownOutcome(usual.manager.lock(name)));
+            leases.forEach(Lease::release);
 
-        engineFixture.backend.onRelease(Supplier::get);
-        engineFixture.clock.advance(Duration.ofSeconds(1));
+            usual.backend.onRelease(Supplier::get);
+            usual.clock.advance(Duration.ofSeconds(1));
 
-        assertThat(names.stream()
-                        .filter(name -> engineFixture.manager.holder(name).isPresent())
-                        .count())
-                .isZero();
+            assertThat(names.stream()
+                            .filter(name -> usual.manager.holder(name).isPresent())
+                            .count())
+                    .isZero();
+        }
     }
 
     @Test
