@@ -14,6 +14,8 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.HastyRequests;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendUrl;
@@ -28,6 +30,7 @@ import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +48,7 @@ class AsyncRequestsIT {
 
     private final RedisServer server = RedisServer.start();
     private final ServerProxy proxy = ServerProxy.to(server);
-    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final Jedis redis = JedisClients.single(server);
 
     @AfterEach
     void stop() {
@@ -59,7 +62,7 @@ class AsyncRequestsIT {
     void noCallWaitsForTheServerAndEachRequestGetsItsOwnReply(ClientKind kind) {
         IntStream.range(0, 100).forEach(i -> redis.set("lock:" + 3 * i, "another owner"));
         List<LockRequest> locks =
-                IntStream.range(0, 300).mapToObj(i -> patient("" + i)).toList();
+                IntStream.range(0, 300).mapToObj(i -> fresh("" + i)).toList();
         try (ClientKind.Opened opened = kind.open(server, RedisOptions.DEFAULTS)) {
             AsyncRequests requests = Stages.of(opened.backend());
             assertThat(requests.backend()).isSameAs(opened.backend());
@@ -82,6 +85,7 @@ class AsyncRequestsIT {
     }
 
     @Test
+    @Tag("slow")
     void eachRequestEndsAtItsOwnDeadlineWithItsOwnOutcome() {
         redis.set("lock:taken", "another owner");
         try (LockBackend backend = open("?pool=2")) {
@@ -93,8 +97,8 @@ class AsyncRequestsIT {
             assertThat(outcome(unsent)).isEqualTo(Outcome.NOT_APPLIED);
 
             redis.clientPause(LONG.toMillis(), ClientPauseMode.WRITE);
-            CompletionStage<Acquisition> hasty = requests.tryAcquire(fresh("hasty"));
-            CompletionStage<Acquisition> patient = requests.tryAcquire(patient("taken"));
+            CompletionStage<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
+            CompletionStage<Acquisition> patient = requests.tryAcquire(fresh("taken"));
             proxy.faults().letGo();
             token(answer(occupier));
 
@@ -109,7 +113,7 @@ class AsyncRequestsIT {
     @Test
     void holdersDoNotWaitForQueuedAcquireRequests() {
         try (LockBackend backend = open("?pool=2")) {
-            LockRequest held = patient("held");
+            LockRequest held = fresh("held");
             granted(backend, held);
             CompletionStage<Acquisition> occupier = occupy(backend);
             List<CompletionStage<Acquisition>> flood = flood(backend, 500);
@@ -129,10 +133,10 @@ class AsyncRequestsIT {
         try (LockBackend backend = open("?pool=1")) {
             AsyncRequests requests = Stages.of(backend);
             for (int round = 0; round < 20; round++) {
-                LockRequest held = patient("held");
+                LockRequest held = fresh("held");
                 granted(backend, held);
                 CompletionStage<Acquisition> occupier = occupy(backend);
-                CompletionStage<Acquisition> next = requests.tryAcquire(patient("held"));
+                CompletionStage<Acquisition> next = requests.tryAcquire(fresh("held"));
                 CompletionStage<Ownership> release = requests.release(held);
                 until(LONG, AsyncRequestsIT::aSenderWaitsForAConnection);
 
@@ -166,7 +170,7 @@ class AsyncRequestsIT {
 
         backend.close();
 
-        CompletionStage<Ownership> late = Stages.of(backend).release(patient("late"));
+        CompletionStage<Ownership> late = Stages.of(backend).release(fresh("late"));
         assertThatThrownBy(() -> answer(late)).isInstanceOf(IllegalStateException.class);
         assertThat(outcome(queued)).isEqualTo(Outcome.NOT_APPLIED);
         proxy.faults().letGo();
@@ -175,7 +179,7 @@ class AsyncRequestsIT {
 
     @Test
     void theFeatureOfADerivedBackendNamesThatBackend() {
-        try (RedisClient client = RedisClient.create(server.host(), server.port());
+        try (RedisClient client = JedisClients.pooled(server);
                 LockBackend derived =
                         RedisLockBackend.of(client).withSignals(client).withRetention(LONG)) {
             assertThat(Stages.of(derived).backend()).isSameAs(derived);
@@ -188,9 +192,9 @@ class AsyncRequestsIT {
 
     /** Keeps one connection busy until the proxy lets its reply go. */
     private CompletionStage<Acquisition> occupy(LockBackend backend) {
-        backend.release(patient("opens the connection"));
+        backend.release(fresh("opens the connection"));
         proxy.faults().holdNextReply();
-        CompletionStage<Acquisition> occupier = Stages.of(backend).tryAcquire(patient("occupier"));
+        CompletionStage<Acquisition> occupier = Stages.of(backend).tryAcquire(fresh("occupier"));
         until(LONG, () -> redis.exists("lock:occupier"));
         return occupier;
     }
@@ -206,11 +210,7 @@ class AsyncRequestsIT {
 
     private static List<CompletionStage<Acquisition>> flood(LockBackend backend, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> Stages.of(backend).tryAcquire(patient("" + i)))
+                .mapToObj(i -> Stages.of(backend).tryAcquire(fresh("" + i)))
                 .toList();
-    }
-
-    private static LockRequest patient(String name) {
-        return fresh(name).withAnswerWithin(LONG);
     }
 }

@@ -3,7 +3,7 @@ package io.polylock.redis;
 
 import static io.polylock.redis.Stages.answer;
 import static io.polylock.redis.Stages.outcome;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -2,6 +2,7 @@
 package io.polylock.redis;
 
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.net.URLEncoder;
@@ -20,7 +21,7 @@ import redis.clients.jedis.providers.ConnectionProvider;
 enum ClientKind {
     URL {
         @Override
-        Opened open(RedisServer server, RedisOptions options) {
+        Opened open(RedisServer server, RedisOptions options, JedisClientConfig config) {
             String prefix = URLEncoder.encode(options.prefix(), StandardCharsets.UTF_8);
             BackendUrl url = BackendUrl.parse(server.url() + "?pool=4&prefix=" + prefix);
             return new Opened(new RedisLockBackendFactory().open(url), Optional.empty());
@@ -28,17 +29,21 @@ enum ClientKind {
     },
     POOLED_CLIENT {
         @Override
-        Opened open(RedisServer server, RedisOptions options) {
-            return over(RedisClient.create(server.host(), server.port()), options);
+        Opened open(RedisServer server, RedisOptions options, JedisClientConfig config) {
+            return over(
+                    RedisClient.builder()
+                            .hostAndPort(server.host(), server.port())
+                            .clientConfig(config)
+                            .build(),
+                    options);
         }
     },
     /** A client that does not give access to its connections. */
     OPAQUE_CLIENT {
         @Override
-        Opened open(RedisServer server, RedisOptions options) {
+        Opened open(RedisServer server, RedisOptions options, JedisClientConfig config) {
             HostAndPort address = new HostAndPort(server.host(), server.port());
-            JedisClientConfig config =
-                    DefaultJedisClientConfig.builder().timeoutMillis(500).build();
+
             return over(
                     RedisClient.builder()
                             .clientConfig(config)
@@ -58,7 +63,18 @@ enum ClientKind {
         }
     }
 
-    abstract Opened open(RedisServer server, RedisOptions options);
+    abstract Opened open(RedisServer server, RedisOptions options, JedisClientConfig config);
+
+    Opened open(RedisServer server, RedisOptions options) {
+        return open(server, options, JedisClients.config().build());
+    }
+
+    /** Only the timeouts of the client end a request that an opaque client has sent to a silent server. */
+    Opened openForFaults(RedisServer server) {
+        DefaultJedisClientConfig.Builder config = DefaultJedisClientConfig.builder();
+        return open(
+                server, RedisOptions.DEFAULTS, (this == OPAQUE_CLIENT ? config.timeoutMillis(500) : config).build());
+    }
 
     private static Opened over(UnifiedJedis client, RedisOptions options) {
         return new Opened(RedisLockBackend.of(client, options), Optional.of(client));

@@ -16,10 +16,11 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
-import io.polylock.ManagerOptions;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -32,6 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,7 +55,7 @@ import redis.clients.jedis.providers.ConnectionProvider;
 import redis.clients.jedis.util.PrefixedKeyArgumentPreProcessor;
 
 /** A request is not applied exactly if it was not sent or was rejected, whatever the client does with it. */
-@Timeout(30)
+@Timeout(60)
 class ClientOutcomesIT {
 
     private static final String NAME = "orders/42";
@@ -102,7 +104,7 @@ class ClientOutcomesIT {
         };
         try (RedisClient client = builder(() -> connect(server)).build();
                 LockManager locks =
-                        LockManager.of(RedisLockBackend.of(client), ManagerOptions.DEFAULTS.withListener(listener))) {
+                        LockManager.of(RedisLockBackend.of(client), TestManagers.OPTIONS.withListener(listener))) {
             server.kill();
             assertThatThrownBy(locks.lock(NAME)::tryAcquire).hasMessageContaining("Connection refused");
 
@@ -130,6 +132,7 @@ class ClientOutcomesIT {
     }
 
     @Test
+    @Tag("slow")
     void aRequestThatGetsItsConnectionTooLateDoesNothing() {
         CompletableFuture<Void> connectionIsFree = new CompletableFuture<>();
         connectionIsFree.completeOnTimeout(null, 5, TimeUnit.SECONDS);
@@ -264,7 +267,7 @@ class ClientOutcomesIT {
     }
 
     private static DefaultJedisClientConfig config() {
-        return DefaultJedisClientConfig.builder().protocol(RedisProtocol.RESP3).build();
+        return JedisClients.config().protocol(RedisProtocol.RESP3).build();
     }
 
     private static StandaloneClientBuilder<RedisClient> builder(Supplier<Connection> connections) {

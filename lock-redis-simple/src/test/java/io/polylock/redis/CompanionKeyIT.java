@@ -11,6 +11,7 @@ import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
@@ -32,7 +33,7 @@ class CompanionKeyIT {
     private static final String COMPANION = RedisKeys.companion("lock:job");
 
     private final RedisServer server = RedisServer.start();
-    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final Jedis redis = JedisClients.single(server);
     private final LockBackend backend = new RedisLockBackendFactory().open(BackendUrl.parse(server.url()));
     private final LockRequest week = fresh("job", Duration.ofDays(7));
 

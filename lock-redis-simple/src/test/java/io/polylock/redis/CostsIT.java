@@ -9,6 +9,7 @@ import io.polylock.LockManager;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.TestManagers;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Collections;
@@ -19,13 +20,13 @@ import redis.clients.jedis.Protocol.Command;
 class CostsIT {
 
     private static final int CYCLES = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
     void anUncontendedLockCostsTwoRequestsAndElevenCommands() throws InterruptedException {
         try (RedisServer server = RedisServer.start();
                 ServerProxy proxy = ServerProxy.to(server);
-                LockManager locks = LockManager.open(proxy.url())) {
+                LockManager locks = TestManagers.open(proxy.url())) {
             cycles(locks.lock("costs"), 1);
             proxy.forgetRequests();
             long before = commands(server);
@@ -46,7 +47,7 @@ class CostsIT {
     void anUncontendedLockAllocatesAFewKilobytes() throws InterruptedException {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         try (RedisServer server = RedisServer.start();
-                LockManager locks = LockManager.open(server.url())) {
+                LockManager locks = TestManagers.open(server.url())) {
             DistributedLock lock = locks.lock("costs");
             cycles(lock, 5_000);
             long before = threads.getCurrentThreadAllocatedBytes();

@@ -11,6 +11,8 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.redis.FencedWrites.Result;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.TestManagers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +42,7 @@ class FencedWritesIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        client = RedisClient.create(server.host(), server.port());
+        client = JedisClients.pooled(server);
         writes = FencedWrites.through(client);
     }
 
@@ -108,11 +110,11 @@ class FencedWritesIT {
 
     @Test
     void refusesAHolderThatWasPausedUntilItsLeaseEnded() throws Exception {
-        try (LockManager locks = LockManager.of(RedisLockBackend.of(client));
+        try (LockManager locks = TestManagers.of(RedisLockBackend.of(client));
                 Lease late = locks.lock("orders/42")
                         .withTtl(Duration.ofMillis(300))
                         .withoutRenewal()
-                        .acquire(Duration.ofSeconds(5))) {
+                        .acquire(Duration.ofSeconds(30))) {
             CountDownLatch over = new CountDownLatch(1);
             late.onLost(cause -> over.countDown());
             assertThat(over.await(30, TimeUnit.SECONDS)).isTrue();

@@ -13,6 +13,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.ClientKind.Opened;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -105,7 +106,7 @@ class GivenClientIT {
             connectTime = Duration.ofMillis(400);
 
             LockRequest request = fresh(NAME).withAnswerWithin(Duration.ofMillis(200));
-            until(Duration.ofSeconds(10), () -> catchThrowable(() -> backend.release(request)) == null);
+            until(ANSWER_WITHIN, () -> catchThrowable(() -> backend.release(request)) == null);
         }
     }
 
@@ -113,10 +114,11 @@ class GivenClientIT {
     @Test
     void aClientOfSeveralServersIsNoQuorumMember() {
         MultiDbConfig databases = new MultiDbConfig.Builder()
-                .database(
-                        new HostAndPort(server.host(), server.port()),
-                        1,
-                        DefaultJedisClientConfig.builder().build())
+                .database(MultiDbConfig.DatabaseConfig.builder(
+                                new HostAndPort(server.host(), server.port()),
+                                JedisClients.config().build())
+                        .healthCheckEnabled(false)
+                        .build())
                 .build();
         try (MultiDbClient client =
                         MultiDbClient.builder().multiDbConfig(databases).build();
@@ -169,8 +171,7 @@ class GivenClientIT {
                 throw new JedisConnectionException(e);
             }
         };
-        DefaultJedisClientConfig config =
-                settings.apply(DefaultJedisClientConfig.builder()).build();
+        DefaultJedisClientConfig config = settings.apply(JedisClients.config()).build();
         return RedisClient.builder()
                 .connectionProvider(new PooledConnectionProvider(new ConnectionFactory(sockets, config)))
                 .build();

@@ -19,7 +19,9 @@ import io.polylock.LockMode;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Holder;
@@ -66,7 +68,7 @@ class ReadLeasesIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        redis = JedisClients.pooled(server);
         backend = open(server.url());
         readers = backend.feature(ReadLeases.class).orElseThrow();
         inspection = backend.feature(Inspection.class).orElseThrow();
@@ -83,7 +85,7 @@ class ReadLeasesIT {
     @Test
     void aReadAndAWriteCostTwoRequestsEach() throws InterruptedException {
         try (ServerProxy proxy = ServerProxy.to(server);
-                LockManager locks = LockManager.of(open(proxy.url()))) {
+                LockManager locks = TestManagers.of(open(proxy.url()))) {
             DistributedLock write = locks.lock(name);
             DistributedLock read = write.withMode(LockMode.READ);
             write.acquire(LIMIT).close();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,8 +13,8 @@ import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.RedisUser;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
-import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.AsyncQuorumMember;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
@@ -90,7 +90,7 @@ class RedisAclIT {
 
             Inspection inspection = backend.feature(Inspection.class).orElseThrow();
             assertThat(inspection
-                            .list(Optional.empty(), 100, TestRequests.ANSWER_WITHIN)
+                            .list(Optional.empty(), 100, HastyRequests.ANSWER_WITHIN)
                             .holders())
                     .extracting(holder -> holder.name())
                     .containsExactly(NAME);
@@ -126,7 +126,7 @@ class RedisAclIT {
             case "blocking" -> backend.release(held);
             case "split-phase" ->
                 backend.feature(SplitPhase.class)
-                        .flatMap(requests -> requests.release(held).answer(TestRequests.ANSWER_WITHIN))
+                        .flatMap(requests -> requests.release(held).answer(HastyRequests.ANSWER_WITHIN))
                         .orElseThrow();
             default -> Stages.answer(Stages.of(backend).release(held));
         };
@@ -159,12 +159,12 @@ class RedisAclIT {
         watch(other, NAME, new RecordingSignalListener());
         contended(backend.tryAcquire(fresh(NAME)));
         Inspection inspection = backend.feature(Inspection.class).orElseThrow();
-        inspection.list(Optional.empty(), 10, TestRequests.ANSWER_WITHIN);
+        inspection.list(Optional.empty(), 10, HastyRequests.ANSWER_WITHIN);
         other.release(held);
         listener.awaitRelease();
         token(other.tryAcquire(held));
         contended(backend.tryAcquire(fresh(NAME))); // returns to the front of the waiting list, by LPUSH
-        inspection.revoke(held.name(), TestRequests.ANSWER_WITHIN);
+        inspection.revoke(held.name(), HastyRequests.ANSWER_WITHIN);
         assertThat(exchangeSettings(backend, "mine")).isEmpty();
         assertThat(exchangeSettings(other, "yours")).contains("mine");
     }
@@ -172,7 +172,7 @@ class RedisAclIT {
     private static Optional<String> exchangeSettings(LockBackend backend, String settings) {
         return Stages.answer(backend.feature(AsyncQuorumMember.class)
                 .orElseThrow()
-                .exchangeSettings(settings, Duration.ofMinutes(5), TestRequests.ANSWER_WITHIN));
+                .exchangeSettings(settings, Duration.ofMinutes(5), HastyRequests.ANSWER_WITHIN));
     }
 
     private static void attempt(Runnable use) {

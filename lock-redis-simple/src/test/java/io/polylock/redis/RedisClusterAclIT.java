@@ -2,10 +2,10 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,8 +23,8 @@ import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.SlotMigration;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
-import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Inspection;
@@ -161,13 +161,13 @@ class RedisClusterAclIT {
         Inspection inspection = backend.feature(Inspection.class).orElseThrow();
         Optional<String> after = Optional.empty();
         do {
-            after = inspection.list(after, 10, TestRequests.ANSWER_WITHIN).next();
+            after = inspection.list(after, 10, HastyRequests.ANSWER_WITHIN).next();
         } while (after.isPresent());
         other.release(held);
         listener.awaitRelease();
         token(other.tryAcquire(held));
         contended(backend.tryAcquire(fresh(NAME))); // returns to the front of the waiting list, by LPUSH
-        inspection.revoke(held.name(), TestRequests.ANSWER_WITHIN);
+        inspection.revoke(held.name(), HastyRequests.ANSWER_WITHIN);
     }
 
     /** Subscribes to a channel and waits until it is ended as unused. */
@@ -186,7 +186,7 @@ class RedisClusterAclIT {
                                 SubscriberConnection.Timeouts.DEFAULT,
                                 Duration.ofMillis(10))
                         .create("polylock:test", scheduler, new IgnoringListener())) {
-            subscriber.subscribe(KEY, Deadline.in(TestRequests.ANSWER_WITHIN));
+            subscriber.subscribe(KEY, Deadline.in(HastyRequests.ANSWER_WITHIN));
             until(LONG, () -> ask(Command.CLIENT, "LIST", "TYPE", "pubsub").stream()
                     .allMatch(list -> ReplyValues.text(list).isBlank()));
         } finally {

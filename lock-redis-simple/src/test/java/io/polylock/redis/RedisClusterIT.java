@@ -2,8 +2,8 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -27,7 +27,7 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.SlotMigration;
-import io.polylock.servers.testing.TestRequests;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
@@ -238,7 +238,7 @@ class RedisClusterIT {
         Optional<String> after = Optional.empty();
         do {
             Inspection.Page page =
-                    backend.feature(Inspection.class).orElseThrow().list(after, 7, TestRequests.ANSWER_WITHIN);
+                    backend.feature(Inspection.class).orElseThrow().list(after, 7, HastyRequests.ANSWER_WITHIN);
             seen.addAll(page.holders());
             after = page.next();
         } while (after.isPresent());
@@ -501,14 +501,14 @@ class RedisClusterIT {
         LockRequest request = fresh(NAME);
         try (ClusterScriptExecutor executor = new ClusterScriptExecutor(topology)) {
             ServerProxy proxy = requireNonNull(proxies.get(cluster.ownerOf(KEY).port()));
-            executor.run(calls.renew(request), QueueKind.HOLDER, Deadline.in(TestRequests.ANSWER_WITHIN));
+            executor.run(calls.renew(request), QueueKind.HOLDER, Deadline.in(HastyRequests.ANSWER_WITHIN));
             proxy.forgetRequests();
             proxy.faults().cutNextReply();
 
             assertThat(failure(() -> executor.run(
                             calls.acquire(request, Optional.empty()),
                             QueueKind.ACQUIRE,
-                            Deadline.in(TestRequests.ANSWER_WITHIN))))
+                            Deadline.in(HastyRequests.ANSWER_WITHIN))))
                     .isEqualTo(Outcome.UNKNOWN);
             assertThat(proxy.requests()).containsExactly("EVAL");
         } finally {

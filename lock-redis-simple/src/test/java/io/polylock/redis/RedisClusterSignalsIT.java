@@ -2,10 +2,10 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
-import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

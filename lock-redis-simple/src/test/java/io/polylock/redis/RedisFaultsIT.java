@@ -2,8 +2,8 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -72,7 +72,7 @@ class RedisFaultsIT {
     void open() {
         server = RedisServer.start();
         redis = RedisClient.create(server.host(), server.port());
-        opened = clientKind.open(server, RedisOptions.DEFAULTS);
+        opened = clientKind.openForFaults(server);
         backend = opened.backend();
     }
 

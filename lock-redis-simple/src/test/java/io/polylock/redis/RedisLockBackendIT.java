@@ -18,6 +18,7 @@ import io.polylock.redis.ClientKind.Opened;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.RedisKeysTest;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Fencing;
@@ -43,6 +44,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -75,6 +77,7 @@ class RedisLockBackendIT {
     private static RedisServer server;
     private static RedisClient redis;
 
+    private final long startNanos = System.nanoTime();
     private final ClientKind clientKind;
     private Opened opened;
     private LockBackend backend;
@@ -86,7 +89,7 @@ class RedisLockBackendIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        redis = JedisClients.pooled(server);
     }
 
     @AfterAll
@@ -116,7 +119,7 @@ class RedisLockBackendIT {
         backend.tryAcquire(request);
 
         assertThat(redis.get(KEY)).isEqualTo(request.owner().value());
-        assertThat(redis.pttl(KEY)).isBetween(TTL.toMillis() - 2_000, TTL.toMillis());
+        assertRestOf(TTL, ttlOf(KEY));
     }
 
     @Test
@@ -125,26 +128,27 @@ class RedisLockBackendIT {
 
         Acquisition second = backend.tryAcquire(fresh(NAME));
 
-        assertThat(contended(second).freeIn().orElseThrow()).isBetween(TTL.minusSeconds(2), TTL);
+        assertRestOf(TTL, contended(second).freeIn().orElseThrow());
     }
 
     @Test
     void aRepeatedRequestReturnsTheSameToken() {
-        LockRequest request = fresh(NAME, Duration.ofSeconds(10));
+        LockRequest request = fresh(NAME, Duration.ofSeconds(20));
         long first = token(backend.tryAcquire(request));
 
         assertThat(token(backend.tryAcquire(withTtl(request, Duration.ofSeconds(60)))))
                 .isEqualTo(first);
-        assertThat(redis.pttl(KEY)).isBetween(58_000L, 60_000L);
+        assertRestOf(Duration.ofSeconds(60), ttlOf(KEY));
         assertThat(token(backend.tryAcquire(request))).isEqualTo(first);
-        assertThat(redis.pttl(KEY)).as("not shortened").isBetween(58_000L, 60_000L);
+        assertRestOf(Duration.ofSeconds(60), ttlOf(KEY)); // not shortened
     }
 
     @Test
     void excludesAndIsExcludedByAPlainClient() {
         redis.set(KEY, "of-another-client", SetParams.setParams().nx().px(20_000));
-        assertThat(contended(backend.tryAcquire(fresh(NAME))).freeIn().orElseThrow())
-                .isBetween(Duration.ofSeconds(18), Duration.ofSeconds(20));
+        assertRestOf(
+                Duration.ofSeconds(20),
+                contended(backend.tryAcquire(fresh(NAME))).freeIn().orElseThrow());
         redis.del(KEY);
 
         backend.tryAcquire(fresh(NAME));
@@ -176,10 +180,11 @@ class RedisLockBackendIT {
     @Test
     void reportsTheTtlOfAForeignKeyOfAnotherType() {
         redis.hset(KEY, "field", "value");
-        redis.pexpire(KEY, 5_000);
+        redis.pexpire(KEY, 20_000);
 
-        assertThat(contended(backend.tryAcquire(fresh(NAME))).freeIn().orElseThrow())
-                .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(5));
+        assertRestOf(
+                Duration.ofSeconds(20),
+                contended(backend.tryAcquire(fresh(NAME))).freeIn().orElseThrow());
     }
 
     @Test
@@ -222,10 +227,7 @@ class RedisLockBackendIT {
     @Test
     void acceptsTheShortestAndTheLongestTtl() {
         token(backend.tryAcquire(fresh("long", Duration.ofDays(365))));
-        assertThat(redis.pttl("lock:long"))
-                .isBetween(
-                        Duration.ofDays(365).toMillis() - 5_000,
-                        Duration.ofDays(365).toMillis());
+        assertRestOf(Duration.ofDays(365), ttlOf("lock:long"));
 
         token(backend.tryAcquire(fresh("short", Duration.ofMillis(10))));
         until(ANSWER_WITHIN, () -> backend.tryAcquire(fresh("short")) instanceof Acquisition.Granted);
@@ -235,17 +237,17 @@ class RedisLockBackendIT {
 
     @Test
     void renewsForItsOwnerOnly() {
-        LockRequest request = fresh(NAME, Duration.ofSeconds(5));
+        LockRequest request = fresh(NAME, Duration.ofSeconds(20));
         assertThat(backend.renew(request)).isEqualTo(Ownership.ABSENT);
         assertThat(redis.dbSize()).isZero();
         backend.tryAcquire(request);
 
         assertThat(backend.renew(fresh(NAME, Duration.ofSeconds(60)))).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(redis.pttl(KEY)).isLessThanOrEqualTo(5_000);
+        assertThat(redis.pttl(KEY)).isLessThanOrEqualTo(20_000);
         assertThat(backend.renew(withTtl(request, Duration.ofSeconds(60)))).isEqualTo(Ownership.HELD);
-        assertThat(redis.pttl(KEY)).isBetween(58_000L, 60_000L);
+        assertRestOf(Duration.ofSeconds(60), ttlOf(KEY));
         assertThat(backend.renew(request)).isEqualTo(Ownership.HELD);
-        assertThat(redis.pttl(KEY)).as("not shortened").isBetween(58_000L, 60_000L);
+        assertRestOf(Duration.ofSeconds(60), ttlOf(KEY)); // not shortened
     }
 
     @Test
@@ -349,18 +351,17 @@ class RedisLockBackendIT {
     void keepsTheCompanionKeyForAnHourAfterTheLease() {
         LockRequest request = fresh(NAME, Duration.ofSeconds(40));
         backend.tryAcquire(request);
-        assertThat(redis.pttl(COMPANION)).isBetween(RETENTION + 38_000, RETENTION + 40_000);
+        assertRestOf(Duration.ofMillis(RETENTION + 40_000), ttlOf(COMPANION));
 
         backend.renew(withTtl(request, Duration.ofSeconds(80)));
-        assertThat(redis.pttl(COMPANION)).isBetween(RETENTION + 78_000 + STEP, RETENTION + 80_000 + STEP);
+        Duration extended = Duration.ofMillis(RETENTION + 80_000 + STEP);
+        assertRestOf(extended, ttlOf(COMPANION));
 
         backend.renew(withTtl(request, Duration.ofSeconds(90)));
-        assertThat(redis.pttl(COMPANION))
-                .as("the last renewal has extended it by more than it needed")
-                .isBetween(RETENTION + 70_000 + STEP, RETENTION + 80_000 + STEP);
+        assertRestOf(extended, ttlOf(COMPANION)); // the last renewal has extended it by more than it needed
 
         backend.release(request);
-        assertThat(redis.pttl(COMPANION)).isBetween(RETENTION + 70_000 + STEP, RETENTION + 80_000 + STEP);
+        assertRestOf(extended, ttlOf(COMPANION));
         assertThat(redis.dbSize()).isEqualTo(1);
     }
 
@@ -380,7 +381,7 @@ class RedisLockBackendIT {
     @Test
     void handsOverFromTheHolderOnly() {
         LockRequest from = fresh(NAME, Duration.ofSeconds(60));
-        LockRequest to = fresh(NAME, Duration.ofSeconds(10));
+        LockRequest to = fresh(NAME, Duration.ofSeconds(20));
         assertThat(contended(handOver(from, to)).freeIn()).as("a free lock").isEmpty();
         assertThat(redis.dbSize()).isZero();
         long first = token(backend.tryAcquire(from));
@@ -390,7 +391,7 @@ class RedisLockBackendIT {
 
         assertThat(second).isGreaterThan(first);
         assertThat(redis.get(KEY)).isEqualTo(to.owner().value());
-        assertThat(redis.pttl(KEY)).as("a fresh TTL").isBetween(8_000L, 10_000L);
+        assertRestOf(to.ttl(), ttlOf(KEY));
         assertThat(token(handOver(from, to))).as("a repeated request").isEqualTo(second);
         assertThat(backend.release(from)).isEqualTo(Ownership.OTHER_OWNER);
         contended(handOver(from, fresh(NAME)));
@@ -408,7 +409,7 @@ class RedisLockBackendIT {
         List<LockRequest> requests = new ArrayList<>();
         List<Ownership> expected = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            LockRequest request = fresh("n" + i, Duration.ofSeconds(5));
+            LockRequest request = fresh("n" + i, Duration.ofSeconds(20));
             if (i % 3 == 0) {
                 backend.tryAcquire(request);
                 expected.add(Ownership.HELD);
@@ -442,7 +443,7 @@ class RedisLockBackendIT {
         assertThat(ours.name()).isEqualTo(NAME);
         assertThat(ours.ownerHint()).isEqualTo(request.owner().toString());
         assertThat(ours.label()).contains(request.label());
-        assertThat(ours.remaining().orElseThrow()).isBetween(TTL.minusSeconds(2), TTL);
+        assertRestOf(TTL, ours.remaining().orElseThrow());
         assertThat(ours.fencingToken()).hasValue(token);
 
         redis.set(KEY, "äöü\uD83D\uDD12 of another client");
@@ -532,7 +533,7 @@ class RedisLockBackendIT {
         assertThat(other.age()).isPositive();
         assertThat(List.of(again.incarnation(), other.incarnation())).containsOnly(first.incarnation());
         assertThat(Duration.ofMillis(Math.abs(first.clockMicros() / 1_000 - System.currentTimeMillis())))
-                .isLessThan(Duration.ofSeconds(5));
+                .isLessThan(elapsed().plusSeconds(1));
         assertThat(node().join(fresh(NAME), Optional.empty()))
                 .isInstanceOfSatisfying(Acquisition.Contended.class, contended -> assertThat(contended.freeIn())
                         .isPresent());
@@ -588,7 +589,7 @@ class RedisLockBackendIT {
 
         assertThat(node().confirm(fresh(NAME), memory, token + 1, skew)).isEqualTo(new Vote.Refused(Reason.NOT_OWNER));
         assertThat(node().confirm(request, memory, token - 1, skew)).isEqualTo(new Vote.Refused(Reason.OUTDATED));
-        assertThat(node().confirm(request, memory, token + 5_000_000, skew))
+        assertThat(node().confirm(request, memory, token + 5_000_000 + ANSWER_WITHIN.toNanos() / 1_000, skew))
                 .isEqualTo(new Vote.Refused(Reason.AHEAD_OF_CLOCK));
         assertThat(redis.get(COMPANION)).startsWith(token + " ");
         assertThat(node().confirm(request, memory, token + 1, skew)).isEqualTo(new Vote.Confirmed());
@@ -679,9 +680,11 @@ class RedisLockBackendIT {
         if (clientKind == ClientKind.OPAQUE_CLIENT) {
             assertThat(requests).as("the client connects each time").contains("evalsha=100");
         } else if (clientKind == ClientKind.POOLED_CLIENT) {
-            assertThat(requests)
-                    .as("each SELECT and PING in one packet with a script")
-                    .containsExactlyInAnyOrder("evalsha=100", "select=100", "ping=100");
+            // each SELECT and PING is in one packet with a script, except for the test of a connection that was idle
+            // for a second
+            assertThat(LongStream.rangeClosed(100, 100 + elapsed().toSeconds()))
+                    .anySatisfy(count -> assertThat(requests)
+                            .containsExactlyInAnyOrder("evalsha=100", "select=" + count, "ping=" + count));
         } else {
             assertThat(requests).containsExactly("evalsha=100");
         }
@@ -710,6 +713,19 @@ class RedisLockBackendIT {
         assertThat(redis.exists(KEY)).as("the lock stays").isTrue();
         opened.client().ifPresent(client -> assertThat(client.get(KEY))
                 .isEqualTo(request.owner().value()));
+    }
+
+    /** Fails unless this is what the time since the start of the test can have left of a TTL. Redis counts whole milliseconds. */
+    private void assertRestOf(Duration ttl, Duration left) {
+        assertThat(left).isBetween(ttl.minus(elapsed()).minusMillis(2), ttl);
+    }
+
+    private Duration elapsed() {
+        return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    private static Duration ttlOf(String key) {
+        return Duration.ofMillis(redis.pttl(key));
     }
 
     private void cycle() {

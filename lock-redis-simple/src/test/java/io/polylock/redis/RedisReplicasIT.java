@@ -3,9 +3,9 @@ package io.polylock.redis;
 
 import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.failure;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;

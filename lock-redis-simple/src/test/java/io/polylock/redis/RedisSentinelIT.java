@@ -3,11 +3,11 @@ package io.polylock.redis;
 
 import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +20,7 @@ import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
@@ -210,8 +211,8 @@ class RedisSentinelIT {
             }
             refusedAsReplica(() -> misled.tryAcquire(held));
             Inspection inspection = misled.feature(Inspection.class).orElseThrow();
-            refusedAsReplica(() -> inspection.inspect(held.name(), TestRequests.ANSWER_WITHIN));
-            refusedAsReplica(() -> inspection.revoke(held.name(), TestRequests.ANSWER_WITHIN));
+            refusedAsReplica(() -> inspection.inspect(held.name(), HastyRequests.ANSWER_WITHIN));
+            refusedAsReplica(() -> inspection.revoke(held.name(), HastyRequests.ANSWER_WITHIN));
             refusedAsReplica(() -> misled.tryAcquire(fresh("absent")));
         }
         assertThat(backend.release(held)).isEqualTo(Ownership.HELD);

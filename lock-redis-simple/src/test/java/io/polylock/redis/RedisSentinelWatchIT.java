@@ -3,8 +3,8 @@ package io.polylock.redis;
 
 import static io.polylock.redis.RedisCommands.ask;
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -2,7 +2,7 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,6 +15,7 @@ import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;
@@ -133,18 +134,18 @@ class RedisStatesIT {
                 assertThat(backend.renew(TestRequests.withTtl(request, Duration.ofMinutes(5))))
                         .isEqualTo(Ownership.HELD);
                 assertThat(inspection
-                                .list(Optional.empty(), 10, TestRequests.ANSWER_WITHIN)
+                                .list(Optional.empty(), 10, HastyRequests.ANSWER_WITHIN)
                                 .holders())
                         .hasSize(1);
                 assertThat(backend.release(request)).isEqualTo(Ownership.HELD);
-                assertThat(inspection.revoke(request.name(), TestRequests.ANSWER_WITHIN))
+                assertThat(inspection.revoke(request.name(), HastyRequests.ANSWER_WITHIN))
                         .isEmpty();
             }
             try (LockBackend backend = open("redis://wakes:x" + place)) {
                 LockRequest request = fresh(NAME);
                 RecordingSignalListener listener = new RecordingSignalListener();
                 token(backend.tryAcquire(request));
-                RecordingSignalListener.watch(backend, NAME, listener);
+                HastyRequests.watch(backend, NAME, listener);
                 TestRequests.contended(backend.tryAcquire(fresh(NAME)));
                 backend.release(request);
                 assertThat(listener.awaitRelease()).isTrue();

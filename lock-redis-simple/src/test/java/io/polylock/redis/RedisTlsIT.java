@@ -2,10 +2,10 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
+import static io.polylock.servers.testing.HastyRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +17,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.TestCertificates;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;
@@ -289,7 +290,7 @@ class RedisTlsIT {
                     .add("0")
                     .add("16383"));
             LockRequest request = fresh(NAME);
-            until(TestRequests.ANSWER_WITHIN.multipliedBy(5), () -> isThere(backend, request));
+            until(HastyRequests.ANSWER_WITHIN.multipliedBy(5), () -> isThere(backend, request));
 
             assertThat(backend).hasToString("rediss+cluster://" + place(only));
             assertThat(backend.release(request)).isEqualTo(Ownership.HELD);

@@ -13,6 +13,7 @@ import io.polylock.redis.ClientKind.Opened;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.ReleaseSignals;
@@ -39,7 +40,7 @@ class RedisWithSignalsIT {
     @BeforeEach
     void start() {
         server = RedisServer.start();
-        client = RedisClient.create(server.host(), server.port());
+        client = JedisClients.pooled(server);
     }
 
     @AfterEach

@@ -14,6 +14,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -27,13 +28,13 @@ import java.util.function.Consumer;
 import java.util.logging.Level;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.ConnectionPoolConfig;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
@@ -128,6 +129,7 @@ class SharedConnectionsIT {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("slow")
     void ignoresUnreadRepliesOfTheApplication(ReturnedState state) {
         LockRequest held = fresh(NAME);
         token(other.tryAcquire(held));
@@ -225,10 +227,7 @@ class SharedConnectionsIT {
         one.setMaxTotal(1);
         shared = RedisClient.builder()
                 .hostAndPort(new HostAndPort(server.host(), server.port()))
-                .clientConfig(DefaultJedisClientConfig.builder()
-                        .resp2()
-                        .database(database)
-                        .build())
+                .clientConfig(JedisClients.config().resp2().database(database).build())
                 .poolConfig(one)
                 .build();
         backend = RedisLockBackend.of(shared);

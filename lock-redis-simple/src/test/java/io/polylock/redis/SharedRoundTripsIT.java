@@ -11,6 +11,8 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.HastyRequests;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
@@ -37,6 +39,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
@@ -57,7 +60,7 @@ class SharedRoundTripsIT {
     /** A second proxy, which lets the reply to the occupier go while the first one holds the next reply. */
     private final FaultProxy gate = FaultProxy.to("127.0.0.1", proxy.faults().port());
 
-    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final Jedis redis = JedisClients.single(server);
     private final LockBackend backend = open("?pool=2");
     private final SplitPhase requests = backend.feature(SplitPhase.class).orElseThrow();
 
@@ -120,11 +123,12 @@ class SharedRoundTripsIT {
     }
 
     @Test
+    @Tag("slow")
     void theLateReplyToOneRequestReachesNoOther() {
         redis.set("lock:taken", "another owner");
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
-        Pending<Acquisition> hasty = requests.tryAcquire(fresh("hasty"));
+        Pending<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
         Pending<Acquisition> patient = acquire("taken");
         finish(occupier);
         awaitLock("hasty");
@@ -156,8 +160,7 @@ class SharedRoundTripsIT {
         Pending<Acquisition> before = acquire("0");
 
         Thread.currentThread().interrupt();
-        Outcome outcome = failure(() -> backend.tryAcquire(fresh("1").withAnswerWithin(LONG)))
-                .outcome();
+        Outcome outcome = failure(() -> backend.tryAcquire(fresh("1"))).outcome();
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(outcome).isEqualTo(Outcome.NOT_APPLIED);
@@ -189,7 +192,7 @@ class SharedRoundTripsIT {
     void anInterruptedCallerWaitsForTheReplyToItsWrittenRequest() throws Exception {
         CompletionStage<Acquisition> occupier = occupy();
         FutureTask<Boolean> staysInterrupted = new FutureTask<>(() -> {
-            token(backend.tryAcquire(fresh("written").withAnswerWithin(LONG)));
+            token(backend.tryAcquire(fresh("written")));
             return Thread.interrupted();
         });
         Thread caller = new Thread(staysInterrupted);
@@ -222,7 +225,7 @@ class SharedRoundTripsIT {
 
     @Test
     void aFullQueueRefusesAcquireRequestsAndDelaysNoHolder() {
-        LockRequest held = fresh("held").withAnswerWithin(LONG);
+        LockRequest held = fresh("held");
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
         List<Pending<Acquisition>> queued = queue(16_384);
@@ -241,14 +244,14 @@ class SharedRoundTripsIT {
     /** One thread sends to several stores, so a store that hangs must not block the sending. */
     @Test
     void aReleaseIsQueuedIfAcquireRequestsUseTheRestOfThePool() {
-        LockRequest held = fresh("held").withAnswerWithin(LONG);
+        LockRequest held = fresh("held");
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
         Pending<Ownership> unanswered = requests.release(held);
         until(LONG, () -> !redis.exists("lock:held"));
 
-        Pending<Ownership> queued = requests.release(fresh(OCCUPIER).withAnswerWithin(LONG));
+        Pending<Ownership> queued = requests.release(fresh(OCCUPIER));
 
         finish(occupier);
         assertThat(queued.answer(LONG)).contains(Ownership.OTHER_OWNER);
@@ -286,9 +289,8 @@ class SharedRoundTripsIT {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (LockBackend careful = open("?pool=1&replicas=1&replicasWithin=100")) {
             List<Callable<Outcome>> calls = IntStream.range(0, 10)
-                    .<Callable<Outcome>>mapToObj(i ->
-                            () -> failure(() -> careful.tryAcquire(fresh("" + i).withAnswerWithin(LONG)))
-                                    .outcome())
+                    .<Callable<Outcome>>mapToObj(i -> () ->
+                            failure(() -> careful.tryAcquire(fresh("" + i))).outcome())
                     .toList();
             for (Future<Outcome> each : threads.invokeAll(calls)) {
                 assertThat(each.get()).isEqualTo(Outcome.UNKNOWN);
@@ -305,7 +307,7 @@ class SharedRoundTripsIT {
     private CompletionStage<Acquisition> occupy() {
         gate.holdNextReply();
         CompletionStage<Acquisition> occupier = CompletableFuture.supplyAsync(
-                () -> backend.tryAcquire(fresh(OCCUPIER).withAnswerWithin(LONG)), task -> new Thread(task).start());
+                () -> backend.tryAcquire(fresh(OCCUPIER)), task -> new Thread(task).start());
         awaitLock(OCCUPIER);
         return occupier;
     }
@@ -324,7 +326,7 @@ class SharedRoundTripsIT {
         ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
         List<Future<Acquisition>> reads = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            LockRequest request = fresh("read" + i).withAnswerWithin(LONG);
+            LockRequest request = fresh("read" + i);
             FutureTask<Acquisition> read = new FutureTask<>(() -> readers.tryAcquireRead(request));
             Thread caller = new Thread(read);
             caller.start();
@@ -335,7 +337,7 @@ class SharedRoundTripsIT {
     }
 
     private Pending<Acquisition> acquire(String name) {
-        return requests.tryAcquire(fresh(name).withAnswerWithin(LONG));
+        return requests.tryAcquire(fresh(name));
     }
 
     private void awaitLock(String name) {

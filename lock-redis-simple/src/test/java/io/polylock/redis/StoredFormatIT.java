@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.BackendUrl;
@@ -68,7 +69,7 @@ class StoredFormatIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        redis = JedisClients.pooled(server);
         format1 = new Format1Client(redis);
     }
 
@@ -141,10 +142,8 @@ class StoredFormatIT {
     void aReleaseAndTheEndOfAGroupWakeAWaitingClientOfFormat1(Command subscribe, String kind, String channel) {
         token(backend.tryAcquire(request));
         redis.rpush(WAITING, channel);
-        DefaultJedisClientConfig config = DefaultJedisClientConfig.builder()
-                .protocol(RedisProtocol.RESP2)
-                .socketTimeoutMillis(10_000)
-                .build();
+        DefaultJedisClientConfig config =
+                JedisClients.config().protocol(RedisProtocol.RESP2).build();
         try (Connection waiting = new Connection(new HostAndPort(server.host(), server.port()), config)) {
             waiting.sendCommand(subscribe, channel);
             assertThat(waiting.getOne()).as("confirmation").isNotNull();

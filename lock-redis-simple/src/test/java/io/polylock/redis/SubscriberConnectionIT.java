@@ -2,7 +2,7 @@
 package io.polylock.redis;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.redis.internal.connection.DirectConnectionPool;
@@ -22,11 +22,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The detection of a broken subscriber connection that was not closed. */
+@Tag("slow")
 class SubscriberConnectionIT {
 
     private static final String CHANNEL = "polylock:test";

@@ -7,6 +7,8 @@ import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,8 +45,8 @@ class VirtualThreadsIT {
         ScheduledExecutorService watch = Executors.newSingleThreadScheduledExecutor();
         long start = System.nanoTime();
         try (RedisServer server = RedisServer.start();
-                LockManager manager = LockManager.open(server.url() + "?pool=4");
-                RedisClient redis = RedisClient.create(server.host(), server.port())) {
+                LockManager manager = TestManagers.open(server.url() + "?pool=4");
+                RedisClient redis = JedisClients.pooled(server)) {
             Future<?> unused = watch.scheduleAtFixedRate(
                     () -> most.accumulateAndGet(polylockThreads(), Math::max), 0, 20, TimeUnit.MILLISECONDS);
             ThreadFactory factory = virtual ? virtualThreads() : Thread::new;

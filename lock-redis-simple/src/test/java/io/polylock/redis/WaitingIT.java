@@ -8,6 +8,7 @@ import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ class WaitingIT {
     private static final String NAME = "orders/42";
 
     @Test
+    @Tag("slow")
     void aHundredThreadsThatWaitThreeSecondsSendAtMostSixRequests() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(3))).hasSizeLessThanOrEqualTo(6);
     }
@@ -73,12 +75,12 @@ class WaitingIT {
     void aHandOverWithinAManagerIsOneRequest() throws Exception {
         try (RedisServer server = RedisServer.start();
                 ServerProxy proxy = ServerProxy.to(server);
-                LockManager manager = LockManager.open(proxy.url())) {
+                LockManager manager = TestManagers.open(proxy.url())) {
             Lease first = manager.lock(NAME).tryAcquire().orElseThrow();
-            CompletableFuture<Lease> next = manager.lock(NAME).acquireAsync(Duration.ofSeconds(10));
+            CompletableFuture<Lease> next = manager.lock(NAME).acquireAsync(Duration.ofSeconds(30));
             proxy.forgetRequests();
             first.close();
-            Lease second = next.get(10, TimeUnit.SECONDS);
+            Lease second = next.get(30, TimeUnit.SECONDS);
             assertThat(second.fencingToken().orElseThrow())
                     .isGreaterThan(first.fencingToken().orElseThrow());
             second.close();

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
@@ -46,7 +47,7 @@ record Batches(LockBackend backend) {
 
     /** The requests that an action makes travel together. The lock that occupies the connection must be on the same master. */
     <T> T together(RedisServer master, String occupier, Supplier<T> action) {
-        try (Jedis operator = new Jedis(master.host(), master.port())) {
+        try (Jedis operator = JedisClients.single(master)) {
             operator.clientPause(LIMIT.toMillis(), ClientPauseMode.WRITE);
             try {
                 Future<?> unused = acquire(occupier);

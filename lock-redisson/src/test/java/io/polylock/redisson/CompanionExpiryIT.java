@@ -7,6 +7,7 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -38,8 +39,8 @@ class CompanionExpiryIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = new Jedis(server.host(), server.port());
-        backend = new RedissonFixture().open(server.url());
+        redis = JedisClients.single(server);
+        backend = RedissonFixture.openPatiently(server.url());
         granted(backend, fresh("connected"));
     }
 

@@ -2,7 +2,7 @@
 package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 

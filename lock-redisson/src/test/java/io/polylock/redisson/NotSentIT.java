@@ -35,11 +35,8 @@ class NotSentIT {
     private final LockRequest request = fresh("wanted").withAnswerWithin(Duration.ofMillis(20));
 
     private Config withOneConnection() {
-        Config config = new Config().setNettyThreads(1);
-        config.useSingleServer()
-                .setAddress(server.url())
-                .setConnectionPoolSize(1)
-                .setConnectionMinimumIdleSize(1);
+        Config config = RedissonFixture.config(server.url()).setNettyThreads(1);
+        config.useSingleServer().setConnectionPoolSize(1).setConnectionMinimumIdleSize(1);
         return config;
     }
 

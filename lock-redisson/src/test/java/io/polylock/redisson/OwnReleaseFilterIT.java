@@ -11,6 +11,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -34,8 +35,7 @@ class OwnReleaseFilterIT {
     @BeforeEach
     void start() {
         server = RedisServer.start();
-        Config config = new Config();
-        config.useSingleServer().setAddress(server.url());
+        Config config = RedissonFixture.config(server.url());
         client = Redisson.create(config);
         other = Redisson.create(config);
         releasing = RedissonLockBackend.of(client);
@@ -94,6 +94,7 @@ class OwnReleaseFilterIT {
     }
 
     @Test
+    @Tag("slow")
     void anOwnReleaseIsASignalIfNoOtherManagerWaits() throws Exception {
         RecordingSignalListener own = new RecordingSignalListener();
         try (Subscription listening = RecordingSignalListener.watch(releasing, "alone", own)) {

@@ -18,6 +18,8 @@ import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -34,6 +36,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,7 +60,7 @@ class ReadLeasesIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        redis = JedisClients.pooled(server);
         backend = open(server.url());
         readers = backend.feature(ReadLeases.class).orElseThrow();
         inspection = backend.feature(Inspection.class).orElseThrow();
@@ -74,7 +77,7 @@ class ReadLeasesIT {
     @Test
     void aReadAndAWriteCostTwoRequestsEach() throws InterruptedException {
         try (ServerProxy proxy = ServerProxy.to(server);
-                LockManager locks = LockManager.of(open(proxy.url()))) {
+                LockManager locks = TestManagers.of(open(proxy.url()))) {
             DistributedLock write = locks.lock(name);
             DistributedLock read = write.withMode(LockMode.READ);
             write.acquire(LIMIT).close();
@@ -175,6 +178,7 @@ class ReadLeasesIT {
     }
 
     @Test
+    @Tag("slow")
     void aReplicaGivesNoAnswerAboutReaders() {
         LockRequest member = request();
         try (RedisServer replica = RedisServer.start();
@@ -277,6 +281,6 @@ class ReadLeasesIT {
     }
 
     private static LockBackend open(String url) {
-        return new RedissonFixture().open(url + "?connectTimeout=20000");
+        return RedissonFixture.openPatiently(url);
     }
 }

@@ -55,8 +55,7 @@ class RedissonAssumptionsIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        Config config = new Config();
-        config.useSingleServer().setAddress(server.url());
+        Config config = RedissonFixture.config(server.url());
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
     }

@@ -16,6 +16,7 @@ import io.polylock.LockManager;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.RedisUser;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
@@ -46,7 +47,6 @@ import org.redisson.api.RScript.Mode;
 import org.redisson.api.RScript.ReturnType;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.codec.StringCodec;
-import org.redisson.config.Config;
 
 /** The backend with a client of the application, and with one that a URL creates. */
 @Timeout(120)
@@ -67,19 +67,13 @@ class RedissonClientIT {
     @BeforeEach
     void start() {
         server = RedisServer.start();
-        client = Redisson.create(config());
+        client = Redisson.create(RedissonFixture.config(server.url()));
     }
 
     @AfterEach
     void stop() {
         client.shutdown();
         server.close();
-    }
-
-    private Config config() {
-        Config config = new Config();
-        config.useSingleServer().setAddress(server.url());
-        return config;
     }
 
     @Test
@@ -140,6 +134,7 @@ class RedissonClientIT {
 
     /** A waiting RLock would wait until its time limit ends. */
     @Test
+    @Tag("slow")
     void aWaitingCallFailsWithinASafetyPollAfterTheClientWasShutDown() throws Exception {
         ExecutorService thread = Executors.newSingleThreadExecutor();
         try (LockManager locks = LockManager.of(RedissonLockBackend.of(client))) {
@@ -161,6 +156,7 @@ class RedissonClientIT {
     }
 
     @Test
+    @Tag("slow")
     void usedNamesLeaveNothingBehind() throws Exception {
         useNames(5_000, 50);
     }
@@ -227,8 +223,8 @@ class RedissonClientIT {
         RedisUser user = new RedisUser("locker", Optional.of("right"), List.of("~*", "&*", "+@all"));
         try (RedisServer guarded = RedisServer.start(RedisServerOptions.DEFAULTS.withUser(user));
                 LockBackend backend = new RedissonLockBackendFactory()
-                        .open(BackendUrl.parse(
-                                "redisson://locker:" + secret + "@" + guarded.host() + ":" + guarded.port()))) {
+                        .open(BackendUrl.parse("redisson://locker:" + secret + "@" + guarded.host() + ":"
+                                + guarded.port() + "?connectTimeout=30000"))) {
             assertThat(backend.toString()).doesNotContain(secret);
             assertThatExceptionOfType(LockBackendException.class)
                     .isThrownBy(() -> backend.tryAcquire(fresh("secret")))
@@ -247,7 +243,7 @@ class RedissonClientIT {
     void aMessageContainsNoOwnerToken() {
         RedisServerOptions full = RedisServerOptions.DEFAULTS.withConfigLine("maxmemory 1");
         try (RedisServer crowded = RedisServer.start(full);
-                LockBackend backend = new RedissonFixture().open(crowded.url())) {
+                LockBackend backend = RedissonFixture.openPatiently(crowded.url())) {
             LockRequest request = fresh("secret");
 
             assertThatExceptionOfType(LockBackendException.class)
@@ -268,7 +264,7 @@ class RedissonClientIT {
         Path file = Files.writeString(
                 directory.resolve("redisson.yaml"),
                 "singleServerConfig:\n  address: \"" + server.url() + "\"\n  connectionMinimumIdleSize: 1\n");
-        try (LockManager locks = LockManager.open("redisson:" + file)) {
+        try (LockManager locks = TestManagers.open("redisson:" + file)) {
             try (Lease lease = locks.lock("by file").acquire(LIMIT)) {
                 assertThat(lease.fencingToken()).isPresent();
                 assertThat(client.getLock("by file").isLocked()).isTrue();

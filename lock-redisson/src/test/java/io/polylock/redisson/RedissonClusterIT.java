@@ -2,13 +2,14 @@
 package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
@@ -92,7 +93,7 @@ class RedissonClusterIT {
         long first = token(backend.tryAcquire(held));
         assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
         RecordingSignalListener listener = new RecordingSignalListener();
-        try (ReleaseSignals.Subscription listening = RecordingSignalListener.watch(otherBackend, name, listener)) {
+        try (ReleaseSignals.Subscription listening = HastyRequests.watch(otherBackend, name, listener)) {
             assertThat(listening).isNotNull();
             contended(otherBackend.tryAcquire(fresh(name)));
             long second = token(backend.feature(Handover.class).orElseThrow().handOver(held.owner(), heir));
@@ -115,7 +116,7 @@ class RedissonClusterIT {
         LockRequest held = fresh(name);
         token(backend.tryAcquire(held));
         RecordingSignalListener listener = new RecordingSignalListener();
-        try (ReleaseSignals.Subscription listening = RecordingSignalListener.watch(otherBackend, name, listener)) {
+        try (ReleaseSignals.Subscription listening = HastyRequests.watch(otherBackend, name, listener)) {
             assertThat(listening).isNotNull();
 
             assertThat(inspection().revoke(held.name(), LIMIT)).isPresent();
@@ -131,7 +132,7 @@ class RedissonClusterIT {
         ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
         LockRequest reader = fresh(name);
         RecordingSignalListener listener = new RecordingSignalListener();
-        try (ReleaseSignals.Subscription listening = RecordingSignalListener.watch(otherBackend, name, listener)) {
+        try (ReleaseSignals.Subscription listening = HastyRequests.watch(otherBackend, name, listener)) {
             assertThat(listening).isNotNull();
 
             token(readers.tryAcquireRead(reader));
@@ -171,7 +172,7 @@ class RedissonClusterIT {
 
         assertThat(plain.isAlive()).isFalse();
         RecordingSignalListener listener = new RecordingSignalListener();
-        try (ReleaseSignals.Subscription listening = RecordingSignalListener.watch(backend, "shared/plain", listener)) {
+        try (ReleaseSignals.Subscription listening = HastyRequests.watch(backend, "shared/plain", listener)) {
             assertThat(listening).isNotNull();
             contended(backend.tryAcquire(fresh("shared/plain")));
             otherClient.getLock("shared/plain").forceUnlock();

@@ -13,6 +13,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
@@ -56,8 +57,7 @@ class RedissonInteroperationIT {
     static void start() throws IOException {
         server = RedisServer.start();
         other = PlainRedissonProcess.start(server.url());
-        Config config = new Config();
-        config.useSingleServer().setAddress(server.url());
+        Config config = RedissonFixture.config(server.url());
         client = Redisson.create(config);
         backend = RedissonLockBackend.of(client);
     }
@@ -219,7 +219,7 @@ class RedissonInteroperationIT {
     void aCounterUnderBothKindsOfLocksLosesNoIncrement() throws Exception {
         int each = 60;
         ExecutorService threads = Executors.newFixedThreadPool(3);
-        try (LockManager locks = LockManager.of(RedissonLockBackend.of(client))) {
+        try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
             other.beginCounting(RedissonLockKind.WATCHDOG, "counted", each);
             List<Future<Boolean>> counting = new ArrayList<>();
             Callable<Boolean> count = () -> {

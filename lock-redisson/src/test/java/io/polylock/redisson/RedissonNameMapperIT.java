@@ -29,8 +29,7 @@ class RedissonNameMapperIT {
     @Test
     void theNameMapperAppliesToLocksAndTheirChannels() throws Exception {
         try (RedisServer server = RedisServer.start()) {
-            Config config = new Config();
-            config.useSingleServer().setAddress(server.url());
+            Config config = RedissonFixture.config(server.url());
             config.setNameMapper(new Prefix());
             RedissonClient client = Redisson.create(config);
             try (RedissonLockBackend backend = RedissonLockBackend.of(client)) {

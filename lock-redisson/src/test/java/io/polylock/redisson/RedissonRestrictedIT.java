@@ -2,7 +2,7 @@
 package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.logging.Level;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -34,6 +35,7 @@ import org.redisson.connection.MasterSlaveEntry;
 
 /** The check {@code checkLockSyncedSlaves} on managed services that do not permit all commands. */
 @Timeout(120)
+@Tag("slow")
 class RedissonRestrictedIT {
 
     /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */

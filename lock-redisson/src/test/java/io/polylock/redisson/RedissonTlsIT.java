@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +14,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.TestCertificates;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
@@ -65,7 +66,7 @@ class RedissonTlsIT {
             assertThat(backend).hasToString("redissons://" + place(server) + "/0");
             LockRequest held = fresh(NAME).withAnswerWithin(LIMIT);
             token(backend.tryAcquire(held));
-            try (var listening = RecordingSignalListener.watch(backend, NAME, listener)) {
+            try (var listening = HastyRequests.watch(backend, NAME, listener)) {
                 assertThat(listening).isNotNull();
                 contended(backend.tryAcquire(fresh(NAME)));
 

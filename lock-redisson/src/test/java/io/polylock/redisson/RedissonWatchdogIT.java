@@ -2,7 +2,7 @@
 package io.polylock.redisson;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Lease;
@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -28,6 +29,7 @@ import org.redisson.renewal.LockRenewalScheduler;
  * backend.
  */
 @Timeout(60)
+@Tag("slow")
 class RedissonWatchdogIT {
 
     /** The watchdog renews three times in this time. */

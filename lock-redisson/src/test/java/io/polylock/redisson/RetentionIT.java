@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.servers.RedisFaults;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -27,7 +28,7 @@ import redis.clients.jedis.Jedis;
 class RetentionIT {
 
     private final RedisServer server = RedisFaults.serverWith(RedisServerOptions.DEFAULTS);
-    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final Jedis redis = JedisClients.single(server);
     private final LockBackend backend = open("&retention=60000");
     private final LockRequest request = fresh("job", Duration.ofMinutes(5)).withAnswerWithin(Duration.ofSeconds(20));
 

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -27,6 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -44,19 +46,15 @@ class SharedRoundTripsIT {
 
     private final RedisServer server = RedisServer.start();
     private final ServerProxy proxy = ServerProxy.to(server);
-    private final Jedis redis = new Jedis(server.host(), server.port());
+    private final Jedis redis = JedisClients.single(server);
     private final RedissonClient client = client(2);
     private final LockBackend backend = RedissonLockBackend.of(client);
     private final Batches batches = new Batches(backend);
     private final LockRequest held = fresh("held").withAnswerWithin(LIMIT);
 
     private RedissonClient client(int connections) {
-        Config config = new Config().setNettyThreads(1);
-        config.useSingleServer()
-                .setAddress(proxy.url())
-                .setTimeout(20_000)
-                .setConnectionPoolSize(connections)
-                .setConnectionMinimumIdleSize(connections);
+        Config config = RedissonFixture.config(proxy.url()).setNettyThreads(1);
+        config.useSingleServer().setConnectionPoolSize(connections).setConnectionMinimumIdleSize(connections);
         return Redisson.create(config);
     }
 
@@ -116,6 +114,7 @@ class SharedRoundTripsIT {
     }
 
     @Test
+    @Tag("slow")
     void aWrittenRequestEndsAtItsOwnDeadlineAndItsReplyReachesNoOther() {
         List<CompletableFuture<Acquisition>> batch = withHeldReply(
                 () -> List.of(
@@ -166,6 +165,7 @@ class SharedRoundTripsIT {
     }
 
     @Test
+    @Tag("slow")
     void aBatchWithoutAnAnswerIsUnknownAndNotSentAgain() {
         List<CompletableFuture<Acquisition>> batch = withHeldReply(
                 () -> Stream.of("a", "b")

@@ -17,6 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.JedisClients;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.LockBackend;
@@ -70,9 +71,9 @@ class StoredFormatIT {
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-        redis = RedisClient.create(server.host(), server.port());
+        redis = JedisClients.pooled(server);
         format1 = new Format1Client(redis);
-        backend = new RedissonFixture().open(server.url());
+        backend = RedissonFixture.openPatiently(server.url());
         granted(backend, fresh("connected"));
     }
 
@@ -134,10 +135,8 @@ class StoredFormatIT {
     @Test
     void aReleaseAndTheStartAndEndOfAGroupWakeAWaitingClientOfFormat1() {
         token(backend.tryAcquire(request));
-        DefaultJedisClientConfig config = DefaultJedisClientConfig.builder()
-                .protocol(RedisProtocol.RESP2)
-                .socketTimeoutMillis(10_000)
-                .build();
+        DefaultJedisClientConfig config =
+                JedisClients.config().protocol(RedisProtocol.RESP2).build();
         try (Connection waiting = new Connection(new HostAndPort(server.host(), server.port()), config)) {
             waiting.sendCommand(Command.SUBSCRIBE, CHANNEL);
             assertThat(waiting.getOne()).as("confirmation").isNotNull();

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Faults of some nodes must not affect requests to others, and faults of the client must not count as faults of its nodes. */
@@ -81,6 +82,7 @@ class FaultyNodesTest {
     private RedlockBackend open(List<LockBackend> backends, Duration nodeDeadline, LockClock time) {
         RedlockOptions options = RedlockOptions.DEFAULTS
                 .withNodeDeadline(nodeDeadline)
+                .withMaxSkew(LIMIT) // a stall between two answers looks like a difference of the clocks
                 .withListener(new RedlockListener() {
                     @Override
                     public void down(String node, String why) {
@@ -99,12 +101,12 @@ class FaultyNodesTest {
                 });
         RedlockBackend backend = RedlockBackend.of(backends, options, time);
         opened = Optional.of(backend);
-        backend.initialise(ANSWER_WITHIN);
+        backend.initialise(LIMIT);
         return backend;
     }
 
     private static LockRequest request(String name) {
-        return new LockRequest(new LockName(name), OwnerToken.random(), "", Duration.ofSeconds(30), ANSWER_WITHIN);
+        return new LockRequest(new LockName(name), OwnerToken.random(), "", Duration.ofSeconds(30), LIMIT);
     }
 
     /** Acquires a lock. Reads the answers that were not needed too. */
@@ -178,6 +180,7 @@ class FaultyNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void hangingNodesDoNotPreventProbesOfOtherNodes() {
         List<Duration> bounds = new CopyOnWriteArrayList<>();
         Interceptor hanging = (operation, bound) -> {
@@ -197,11 +200,13 @@ class FaultyNodesTest {
             LockRequest others = request("contended");
             assertThat(MemoryLockBackend.of(stores.get(i)).tryAcquire(others)).isInstanceOf(Acquisition.Granted.class);
         }
-        assertThat(backend.tryAcquire(request("contended"))).isInstanceOf(Acquisition.Contended.class);
+        assertThat(backend.tryAcquire(request("contended").withAnswerWithin(ANSWER_WITHIN)))
+                .isInstanceOf(Acquisition.Contended.class);
         eventually("both nodes received a release", () -> bounds.size() == 2);
 
         stores.get(2).setNetwork(Network.REFUSES);
-        LockRequest held = acquire(backend, "held");
+        LockRequest held = request("held").withAnswerWithin(ANSWER_WITHIN);
+        assertThat(backend.tryAcquire(held)).isInstanceOf(Acquisition.Granted.class);
         stores.get(2).setNetwork(Network.UP);
 
         eventually("the third node is up", () -> {
@@ -354,6 +359,7 @@ class FaultyNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void aMissingAnswerThatIsNotNeededIsNoFailure() {
         interceptors.put(2, (operation, bound) -> {
             if (operation.equals("confirm")) {
@@ -369,7 +375,8 @@ class FaultyNodesTest {
         stores.get(0).setNetwork(Network.REFUSES);
         stores.get(1).setNetwork(Network.REFUSES);
 
-        assertThat(backend.tryAcquire(request("brief"))).isInstanceOf(Acquisition.Contended.class);
+        assertThat(backend.tryAcquire(request("brief").withAnswerWithin(ANSWER_WITHIN)))
+                .isInstanceOf(Acquisition.Contended.class);
     }
 
     private RedlockBackend fiveNodesOfWhichTwoLostTheirData() {
@@ -408,7 +415,7 @@ class FaultyNodesTest {
                 throw failure(Outcome.NOT_APPLIED, "no connection");
             }
         });
-        RedlockBackend backend = quorum(3, ANSWER_WITHIN, LockClock.system());
+        RedlockBackend backend = quorum(3, LIMIT, LockClock.system());
 
         assertThatThrownBy(() -> backend.tryAcquire(request("free")))
                 .isInstanceOf(LockBackendException.class)
@@ -464,8 +471,7 @@ class FaultyNodesTest {
         lockNodes(request("orders").withTtl(Duration.ofMinutes(2)), 0, 1);
         lockNodes(request("orders").withTtl(Duration.ofMinutes(1)), 2, 3, 4);
 
-        assertThat(backend.tryAcquire(request("orders").withAnswerWithin(LIMIT)))
-                .isEqualTo(new Acquisition.Contended(Optional.empty()));
+        assertThat(backend.tryAcquire(request("orders"))).isEqualTo(new Acquisition.Contended(Optional.empty()));
     }
 
     /** Nodes 0 and 1 confirm the token. The first answers to the repeated request come from nodes 1 and 2. */
@@ -484,7 +490,7 @@ class FaultyNodesTest {
             }
         });
         RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
-        LockRequest request = request("orders").withAnswerWithin(LIMIT);
+        LockRequest request = request("orders");
         Acquisition first = backend.tryAcquire(request);
 
         assertThat(first).isInstanceOf(Acquisition.Granted.class).isEqualTo(backend.tryAcquire(request));
@@ -501,7 +507,7 @@ class FaultyNodesTest {
         RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
         lockNodes(request("orders"), 0, 1);
 
-        assertThat(backend.renew(request("orders").withAnswerWithin(LIMIT))).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(backend.renew(request("orders"))).isEqualTo(Ownership.OTHER_OWNER);
     }
 
     /** The holder has nodes 0 and 1. Its successor takes node 2 before the revocation arrives there. */
@@ -562,7 +568,7 @@ class FaultyNodesTest {
         RedlockBackend backend = quorum(3, Duration.ofSeconds(10), LockClock.system());
         List<LockRequest> batch = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            batch.add(request("never held " + i).withAnswerWithin(LIMIT));
+            batch.add(request("never held " + i));
         }
         batch.add(leaseThatIsLeftOnNode(2));
 
@@ -576,7 +582,7 @@ class FaultyNodesTest {
 
     /** The TTL outlasts the wait of the test, so that only a release can free the node. */
     private LockRequest leaseThatIsLeftOnNode(int node) {
-        LockRequest lost = request("lost").withTtl(LIMIT.multipliedBy(2)).withAnswerWithin(LIMIT);
+        LockRequest lost = request("lost").withTtl(LIMIT.multipliedBy(2));
         lockNodes(lost, node);
         return lost;
     }

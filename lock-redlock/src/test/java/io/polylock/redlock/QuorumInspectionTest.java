@@ -2,7 +2,6 @@
 package io.polylock.redlock;
 
 import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.RecordingSignalListener.watch;
 import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
@@ -14,13 +13,16 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.redlock.InterceptedBackend.Interceptor;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Inspection of a quorum whose nodes are down, empty or slow. */
@@ -114,13 +117,14 @@ class QuorumInspectionTest {
     }
 
     @Test
+    @Tag("slow")
     void locksThatDoNotFitIntoTheTimeLimitComeOnLaterPages() {
         List<String> names =
                 IntStream.range(0, 60).mapToObj(i -> "a/0:;, ü" + i).toList();
         names.forEach(name -> hold(fresh(name), 3));
         interceptor = (operation, limit) -> until(ANSWER_WITHIN, Deadline.in(Duration.ofMillis(40))::hasPassed);
 
-        Inspection.Page page = inspection.list(Optional.empty(), 100, ANSWER_WITHIN);
+        Inspection.Page page = inspection.list(Optional.empty(), 100, HastyRequests.ANSWER_WITHIN);
         assertThat(page.holders().size()).isBetween(1, 50);
 
         interceptor = (operation, limit) -> {};
@@ -134,6 +138,8 @@ class QuorumInspectionTest {
 
     @Test
     void slowSubscriptionsAffectNeitherInspectionNorTheHealthOfNodes() {
+        ReleaseSignals signals = backend.feature(ReleaseSignals.class).orElseThrow();
+        Duration watchLimit = RedlockOptions.DEFAULTS.nodeDeadline().multipliedBy(2);
         CompletableFuture<Boolean> end = new CompletableFuture<>();
         interceptor = (operation, limit) -> {
             if (operation.equals("watch")) {
@@ -142,7 +148,7 @@ class QuorumInspectionTest {
         };
         try {
             for (String name : List.of("a", "b", "c")) {
-                failure(() -> watch(backend, name, new RecordingSignalListener()));
+                failure(() -> signals.watch(new LockName(name), new RecordingSignalListener(), watchLimit));
             }
 
             assertThat(inspection.inspect(lease.name(), ANSWER_WITHIN)).isEmpty();

@@ -12,14 +12,15 @@ import io.polylock.LockManager;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.MemoryStore.Network;
+import io.polylock.memory.VirtualClock;
 import io.polylock.redlock.RedlockOptions.Tokens;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -37,11 +38,11 @@ import org.junit.jupiter.api.Test;
 /** A quorum of {@code memory:} stores, some of which fail. */
 class RedlockBackendTest {
 
-    private static final Duration BOUND = Duration.ofSeconds(2);
+    private static final Duration BOUND = Duration.ofSeconds(30);
 
-    private final List<MemoryStore> stores = IntStream.range(0, 5)
-            .mapToObj(i -> MemoryStore.on(LockClock.system()))
-            .toList();
+    private final VirtualClock clock = new VirtualClock();
+    private final List<MemoryStore> stores =
+            IntStream.range(0, 5).mapToObj(i -> MemoryStore.on(clock)).toList();
     private RedlockBackend backend;
 
     @BeforeEach
@@ -56,7 +57,11 @@ class RedlockBackendTest {
     }
 
     private RedlockBackend client() {
-        return RedlockBackend.of(stores.stream().map(MemoryLockBackend::of).toList());
+        return quorumOf(stores.stream().map(MemoryLockBackend::of).toList());
+    }
+
+    private RedlockBackend quorumOf(List<MemoryLockBackend> nodes) {
+        return RedlockBackend.of(nodes, RedlockOptions.DEFAULTS, clock);
     }
 
     private static LockRequest request() {
@@ -133,7 +138,7 @@ class RedlockBackendTest {
 
     @Test
     void anExtensionAboveMaxTtlLeavesTheLeaseAsItWas() throws InterruptedException {
-        try (LockManager locks = LockManager.of(client());
+        try (LockManager locks = TestManagers.of(client());
                 Lease lease = locks.lock("report").acquire(BOUND)) {
             DistributedLock lock = locks.lock("report");
             Duration tooLong = Duration.ofMinutes(10);
@@ -223,7 +228,7 @@ class RedlockBackendTest {
 
     @Test
     void aHandOverWithoutAConfirmedTokenIsUnknown() {
-        try (RedlockBackend three = RedlockBackend.of(
+        try (RedlockBackend three = quorumOf(
                 stores.subList(0, 3).stream().map(MemoryLockBackend::of).toList())) {
             LockRequest giver = request();
             token(three.tryAcquire(giver));
@@ -266,9 +271,10 @@ class RedlockBackendTest {
 
     @Test
     void aNewQuorumWaitsUntilItIsInitialised() {
-        List<MemoryLockBackend> fresh =
-                IntStream.range(0, 3).mapToObj(i -> MemoryLockBackend.create()).toList();
-        try (RedlockBackend quorum = RedlockBackend.of(fresh)) {
+        List<MemoryLockBackend> fresh = IntStream.range(0, 3)
+                .mapToObj(i -> MemoryLockBackend.of(MemoryStore.on(clock)))
+                .toList();
+        try (RedlockBackend quorum = quorumOf(fresh)) {
             assertThatThrownBy(() -> quorum.tryAcquire(request())).isInstanceOf(LockBackendException.class);
 
             quorum.initialise(BOUND);
@@ -284,7 +290,7 @@ class RedlockBackendTest {
                 MemoryLockBackend.of(stores.get(0)),
                 MemoryLockBackend.of(stores.get(0)),
                 MemoryLockBackend.of(stores.get(1)));
-        try (RedlockBackend quorum = RedlockBackend.of(twice)) {
+        try (RedlockBackend quorum = quorumOf(twice)) {
             assertThatThrownBy(() -> quorum.tryAcquire(request()))
                     .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
                             .isEqualTo(Outcome.REFUSED))

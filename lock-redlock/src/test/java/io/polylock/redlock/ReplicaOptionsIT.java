@@ -51,7 +51,7 @@ class ReplicaOptionsIT {
                 + IntStream.range(0, 3)
                         .mapToObj(i -> nodes.server(i).url() + "?replicas=1")
                         .collect(Collectors.joining(";"))
-                + ";maxTtl=" + QuorumFixture.MAX_TTL.toMillis());
+                + ";maxSkew=" + BOUND.toMillis() + ";maxTtl=" + QuorumFixture.MAX_TTL.toMillis());
     }
 
     /** The feature of a node would lock only that node. */

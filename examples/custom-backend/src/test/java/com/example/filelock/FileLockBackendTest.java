@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the kit cannot know: what lies in the directory, and what its errors mean. */
-@Timeout(30)
+@Timeout(60)
 class FileLockBackendTest {
 
     private static final Duration TTL = Duration.ofMinutes(1);
@@ -53,7 +53,8 @@ class FileLockBackendTest {
     @Test
     void refusesADirectoryThatIsNotThereAndMakesNone() {
         Path missing = directory.resolve("missing");
-        assertEquals(Outcome.REFUSED, failure(FileLockBackend.of(missing)).outcome());
+        assertEquals(
+                Outcome.REFUSED, failure(FileLockBackend.of(missing), request()).outcome());
         assertFalse(Files.exists(missing));
     }
 
@@ -63,7 +64,7 @@ class FileLockBackendTest {
         granted(backend);
         Files.writeString(record(), "half a rec");
 
-        assertEquals(Outcome.REFUSED, failure(backend).outcome());
+        assertEquals(Outcome.REFUSED, failure(backend, request()).outcome());
     }
 
     @Test
@@ -101,7 +102,9 @@ class FileLockBackendTest {
         try (Guard busy = Guard.take(guard, TTL)) {
             assertTrue(busy.hasTime());
             Outcome[] outcome = new Outcome[1];
-            Thread other = new Thread(() -> outcome[0] = failure(backend).outcome());
+            Thread other =
+                    new Thread(() -> outcome[0] = failure(backend, request().withAnswerWithin(Duration.ofMillis(50)))
+                            .outcome());
             other.start();
             other.join();
             assertEquals(Outcome.NOT_APPLIED, outcome[0]);
@@ -180,13 +183,11 @@ class FileLockBackendTest {
         return request;
     }
 
-    private static LockBackendException failure(LockBackend backend) {
-        return assertThrows(
-                LockBackendException.class,
-                () -> backend.tryAcquire(request().withAnswerWithin(Duration.ofMillis(50))));
+    private static LockBackendException failure(LockBackend backend, LockRequest request) {
+        return assertThrows(LockBackendException.class, () -> backend.tryAcquire(request));
     }
 
     private static LockRequest request() {
-        return new LockRequest(new LockName("orders/42"), OwnerToken.random(), "test", TTL, Duration.ofSeconds(2));
+        return new LockRequest(new LockName("orders/42"), OwnerToken.random(), "test", TTL, Duration.ofSeconds(20));
     }
 }

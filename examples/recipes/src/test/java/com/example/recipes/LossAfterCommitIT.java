@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -22,7 +23,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class LossAfterCommitIT {
 
     private final AccountTable accounts = new AccountTable();
-    private final LockManager locks = LockManager.open(accounts.lockUrl());
+    private final LockManager locks = TestManagers.open(accounts.lockUrl());
     private final TransactionTemplate transaction = accounts.transactions();
     private final JdbcClient database = accounts.database();
     private Runnable afterCommit = () -> {};

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class PartnerLimitTest {
 
     @AutoClose
-    private final LockManager locks = LockManager.open("memory:permits");
+    private final LockManager locks = TestManagers.open("memory:permits");
 
     private String callPartner(Supplier<String> request) throws InterruptedException {
         // snippet: permits

@@ -8,6 +8,7 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +24,7 @@ class ReactorTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     @AutoClose
-    private final LockManager locks = LockManager.open("memory:reactor");
+    private final LockManager locks = TestManagers.open("memory:reactor");
 
     private final DistributedLock lock = locks.lock("orders/42");
 

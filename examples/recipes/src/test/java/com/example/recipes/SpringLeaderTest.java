@@ -9,12 +9,14 @@ import io.polylock.servers.testing.Eventually;
 import java.time.Duration;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** Spring Integration elects one of two machines, and the other one after the first has lost its lock or stops. */
+@Tag("slow")
 class SpringLeaderTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

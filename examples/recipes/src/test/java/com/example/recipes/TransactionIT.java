@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ class TransactionIT {
     private static final Duration WAIT = Duration.ofSeconds(30);
 
     private final AccountTable accounts = new AccountTable();
-    private final LockManager locks = LockManager.open(accounts.lockUrl());
+    private final LockManager locks = TestManagers.open(accounts.lockUrl());
     private final TransactionTemplate transaction = accounts.transactions();
     private final ExecutorService threads = Executors.newFixedThreadPool(2);
 

@@ -12,6 +12,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,10 +20,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class StoppedRedisIT {
 
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final ManagerOptions options = ManagerOptions.DEFAULTS.withListener(new PolylockMetrics(registry));
+    private final ManagerOptions options = TestManagers.OPTIONS.withListener(new PolylockMetrics(registry));
 
     @Test
     void callsThatFailAreCounted() throws Exception {

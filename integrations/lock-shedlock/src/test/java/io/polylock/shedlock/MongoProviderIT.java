@@ -40,7 +40,7 @@ class MongoProviderIT {
 
     @TestFactory
     Stream<DynamicTest> followsTheRulesOfShedLock() {
-        return ProviderRules.on(server.url());
+        return Stream.concat(ProviderRules.on(server.url()), ProviderRules.withExpiryOn(server.url()));
     }
 
     @Test

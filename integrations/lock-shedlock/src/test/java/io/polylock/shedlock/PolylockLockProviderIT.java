@@ -5,6 +5,7 @@ import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 class PolylockLockProviderIT {
@@ -19,5 +20,20 @@ class PolylockLockProviderIT {
     Stream<DynamicTest> followsTheRulesOfShedLockOnPostgres() {
         PostgresServer server = PostgresServer.start();
         return ProviderRules.on(server.url() + "&polylock.createTable=true").onClose(server::close);
+    }
+
+    @TestFactory
+    @Tag("slow")
+    Stream<DynamicTest> endsLocksAsShedLockExpectsOnRedis() {
+        RedisServer server = RedisServer.start();
+        return ProviderRules.withExpiryOn(server.url()).onClose(server::close);
+    }
+
+    @TestFactory
+    @Tag("slow")
+    Stream<DynamicTest> endsLocksAsShedLockExpectsOnPostgres() {
+        PostgresServer server = PostgresServer.start();
+        return ProviderRules.withExpiryOn(server.url() + "&polylock.createTable=true")
+                .onClose(server::close);
     }
 }

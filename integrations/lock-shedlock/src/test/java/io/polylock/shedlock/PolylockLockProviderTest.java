@@ -19,6 +19,7 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -50,6 +51,12 @@ class PolylockLockProviderTest {
     @TestFactory
     Stream<DynamicTest> followsTheRulesOfShedLock() {
         return ProviderRules.on("memory:shedlock");
+    }
+
+    @TestFactory
+    @Tag("slow")
+    Stream<DynamicTest> endsLocksAsShedLockExpects() {
+        return ProviderRules.withExpiryOn("memory:shedlock");
     }
 
     @Test

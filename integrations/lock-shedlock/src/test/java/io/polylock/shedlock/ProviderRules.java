@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.polylock.LockManager;
-import io.polylock.ManagerOptions;
+import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -37,13 +38,21 @@ record ProviderRules(LockProvider provider, LockProvider elsewhere) {
     /** A store may count the time in whole milliseconds. */
     private static final Duration ROUNDING = Duration.ofMillis(1);
 
-    /** Returns the tests for the store of a URL. */
+    /** Returns the tests for the store of a URL that wait for nothing. */
     static Stream<DynamicTest> on(String url) {
-        ManagerOptions options = ManagerOptions.DEFAULTS.withAnswerWithin(Duration.ofSeconds(10));
-        LockManager first = LockManager.open(url, options);
-        LockManager second = LockManager.open(url, options);
+        return on(url, ProviderRules::tests);
+    }
+
+    /** Returns the tests that wait until a lock ends. */
+    static Stream<DynamicTest> withExpiryOn(String url) {
+        return on(url, ProviderRules::expiryTests);
+    }
+
+    private static Stream<DynamicTest> on(String url, Function<ProviderRules, Stream<DynamicTest>> tests) {
+        LockManager first = TestManagers.open(url);
+        LockManager second = TestManagers.open(url);
         ProviderRules rules = new ProviderRules(new PolylockLockProvider(first), new PolylockLockProvider(second));
-        return rules.tests().onClose(first::close).onClose(second::close);
+        return tests.apply(rules).onClose(first::close).onClose(second::close);
     }
 
     private Stream<DynamicTest> tests() {
@@ -53,10 +62,14 @@ record ProviderRules(LockProvider provider, LockProvider elsewhere) {
                 dynamicTest("jobs with different names are independent", this::namesAreIndependent),
                 dynamicTest("a job can be locked in two runs", this::canBeLockedInTwoRuns),
                 dynamicTest("a job can be locked at once after each of ten runs", this::canBeLockedAtOnceAfterRuns),
-                dynamicTest("a lock ends after lockAtMostFor", this::endsAfterLockAtMostFor),
-                dynamicTest("a lock lasts for lockAtLeastFor", this::lastsForLockAtLeastFor),
                 dynamicTest("a lock can be extended", this::canBeExtended),
                 dynamicTest("threads that compete run one after another", this::competingThreadsTakeTurns));
+    }
+
+    private Stream<DynamicTest> expiryTests() {
+        return Stream.of(
+                dynamicTest("a lock ends after lockAtMostFor", this::endsAfterLockAtMostFor),
+                dynamicTest("a lock lasts for lockAtLeastFor", this::lastsForLockAtLeastFor));
     }
 
     private void isLockedUntilUnlocked() {

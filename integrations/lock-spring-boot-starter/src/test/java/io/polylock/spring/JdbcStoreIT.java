@@ -13,6 +13,7 @@ import io.polylock.LockManager;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
 import java.io.IOException;
@@ -57,7 +58,7 @@ import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter
 @ExtendWith(OutputCaptureExtension.class)
 class JdbcStoreIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private static PostgresServer postgres;
     private static JdbcTemplate admin;
@@ -96,6 +97,7 @@ class JdbcStoreIT {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
                 .withBean(DataSource.class, () -> dataSource)
+                .withPropertyValues(Application.PATIENT_REQUESTS)
                 .withPropertyValues(properties);
     }
 
@@ -147,7 +149,7 @@ class JdbcStoreIT {
                                 .orElseThrow()
                                 .watch(new LockName("a"), signals, PATIENCE);
                         try (LockManager other =
-                                LockManager.open(postgres.url().replaceFirst("\\?.*", "?user=two&password=p2"))) {
+                                TestManagers.open(postgres.url().replaceFirst("\\?.*", "?user=two&password=p2"))) {
                             Lease held = other.lock("a").acquire(PATIENCE);
                             assertThat(Application.isFree(manager, "a")).isFalse();
                             held.close();

@@ -44,12 +44,12 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** The order of locks, transactions and other annotations, in an application that Spring Boot configures alone. */
 class LockAndTransactionTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private static final ConfigurableApplicationContext CONTEXT = Application.start(
             Shop.class,
             "polylock.url=memory:LockAndTransactionTest",
-            "polylock.wait-for=2s",
+            "polylock.wait-for=30s",
             "spring.datasource.generate-unique-name=true");
     private static final LockManager MANAGER = CONTEXT.getBean(LockManager.class);
 
@@ -96,7 +96,7 @@ class LockAndTransactionTest {
             this.database = database;
         }
 
-        @Locked(value = "ledger", ttl = "300ms")
+        @Locked("ledger")
         @Transactional
         public void write(long id, Runnable body) {
             database.update("INSERT INTO entries VALUES (?)", id);
@@ -114,7 +114,7 @@ class LockAndTransactionTest {
             database.update("INSERT INTO entries VALUES (?)", id);
         }
 
-        @Locked(value = "stock", key = "#item", waitFor = "10ms")
+        @Locked(value = "stock", key = "#item", waitFor = "0s")
         public CompletableFuture<String> reserve(int item, CompletableFuture<String> work) {
             return work;
         }
@@ -133,7 +133,7 @@ class LockAndTransactionTest {
         }
 
         @Cacheable("prices")
-        @Locked(value = "price", waitFor = "10ms")
+        @Locked(value = "price", waitFor = "0s")
         public String price() {
             return "12";
         }
@@ -247,9 +247,7 @@ class LockAndTransactionTest {
     }
 
     private static void loseTheLock() {
-        Lease lease = CurrentLease.get();
-        assertThat(MANAGER.revoke("ledger")).isPresent();
-        Eventually.until(PATIENCE, () -> !lease.isHeld());
+        Application.lose(MANAGER, CurrentLease.get());
     }
 
     @Test

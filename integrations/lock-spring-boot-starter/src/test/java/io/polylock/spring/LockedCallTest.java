@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Import;
 /** What a call reports, its maximum hold, and its lease in a unit test. */
 class LockedCallTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT = Application.start(

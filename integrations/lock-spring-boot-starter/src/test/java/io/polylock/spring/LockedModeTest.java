@@ -30,7 +30,7 @@ import reactor.core.scheduler.Schedulers;
 /** {@link Locked} methods that read. */
 class LockedModeTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT = Application.start(

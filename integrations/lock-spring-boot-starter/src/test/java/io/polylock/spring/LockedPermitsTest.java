@@ -24,7 +24,7 @@ import reactor.core.publisher.Mono;
 /** {@link Locked} methods with several permits. */
 class LockedPermitsTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT =

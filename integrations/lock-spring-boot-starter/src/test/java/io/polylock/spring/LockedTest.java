@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import static io.polylock.servers.testing.StoredFormatScenario.assertAnHour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -8,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
+import io.polylock.LockHolder;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
@@ -168,17 +170,17 @@ class LockedTest {
             return work;
         }
 
-        @Locked(value = "short", ttl = "300ms")
-        public void shortLease(Runnable body) {
+        @Locked("revocable")
+        public void revocable(Runnable body) {
             body.run();
         }
 
-        @Locked(value = "short", ttl = "300ms")
-        public CompletableFuture<String> shortAsyncLease(CompletableFuture<String> work) {
+        @Locked("revocable")
+        public CompletableFuture<String> revocableAsync(CompletableFuture<String> work) {
             return work;
         }
 
-        @Locked(value = "job", minHold = "200ms")
+        @Locked(value = "job", minHold = "1h")
         public void job() {}
     }
 
@@ -406,54 +408,48 @@ class LockedTest {
     @Test
     void aNestedFutureThatIsCompleteDoesNotHideALoss() {
         assertThatExceptionOfType(LeaseLostException.class)
-                .isThrownBy(() -> shop.shortLease(() -> {
-                    assertThat(shop.shortAsyncLease(CompletableFuture.completedFuture("done")))
+                .isThrownBy(() -> shop.revocable(() -> {
+                    assertThat(shop.revocableAsync(CompletableFuture.completedFuture("done")))
                             .isNotNull();
-                    assertThat(MANAGER.revoke("short")).isPresent();
+                    assertThat(MANAGER.revoke("revocable")).isPresent();
                 }));
     }
 
     @Test
     void aNestedFutureKeepsTheLockOfTheOuterCall() {
         CompletableFuture<String> work = new CompletableFuture<>();
-        shop.shortLease(() -> assertThat(shop.shortAsyncLease(work)).isNotDone());
-        assertThat(isFree("short")).isFalse();
+        shop.revocable(() -> assertThat(shop.revocableAsync(work)).isNotDone());
+        assertThat(isFree("revocable")).isFalse();
 
         work.complete("done");
-        Eventually.until(PATIENCE, () -> isFree("short"));
+        Eventually.until(PATIENCE, () -> isFree("revocable"));
     }
 
     @Test
     void aLostLockEndsTheCallWithAnException() {
         assertThatExceptionOfType(LeaseLostException.class)
-                .isThrownBy(() -> shop.shortLease(() -> {
-                    revoke("short");
+                .isThrownBy(() -> shop.revocable(() -> {
+                    Application.lose(MANAGER, CurrentLease.get());
                     // a nested call must not rely on the lost lock
                     assertThatExceptionOfType(LeaseLostException.class)
-                            .isThrownBy(() -> shop.shortLease(() -> {}))
-                            .satisfies(loss -> assertThat(loss.lockName()).isEqualTo("short"));
+                            .isThrownBy(() -> shop.revocable(() -> {}))
+                            .satisfies(loss -> assertThat(loss.lockName()).isEqualTo("revocable"));
                 }))
                 .satisfies(loss -> assertThat(loss.lossCause()).isEqualTo(LossCause.REVOKED));
 
         CompletableFuture<String> work = new CompletableFuture<>();
-        CompletableFuture<String> result = shop.shortAsyncLease(work);
-        assertThat(MANAGER.revoke("short")).isPresent();
+        CompletableFuture<String> result = shop.revocableAsync(work);
+        assertThat(MANAGER.revoke("revocable")).isPresent();
         work.complete("done");
         assertThatExceptionOfType(CompletionException.class)
                 .isThrownBy(result::join)
                 .withCauseInstanceOf(LeaseLostException.class);
     }
 
-    private static void revoke(String lockName) {
-        Lease lease = CurrentLease.get();
-        assertThat(MANAGER.revoke(lockName)).isPresent();
-        Eventually.until(PATIENCE, () -> !lease.isHeld());
-    }
-
     @Test
     void theMinimumHoldOutlastsAShortCall() {
         shop.job();
         assertThat(isFree("job")).isFalse();
-        Eventually.until(PATIENCE, () -> isFree("job"));
+        assertAnHour(MANAGER.holder("job").flatMap(LockHolder::remaining).orElseThrow());
     }
 }

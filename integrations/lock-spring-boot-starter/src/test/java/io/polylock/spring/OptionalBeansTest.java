@@ -31,7 +31,7 @@ import org.springframework.util.ClassUtils;
 /** The beans for libraries that an application may have, or lack. */
 class OptionalBeansTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))

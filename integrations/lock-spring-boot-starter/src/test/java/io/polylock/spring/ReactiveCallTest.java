@@ -34,7 +34,7 @@ import reactor.core.scheduler.Schedulers;
 /** Methods that return a Mono or a Flux, and futures on an event loop. */
 class ReactiveCallTest {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @AutoClose
     private static final ConfigurableApplicationContext CONTEXT =
@@ -85,7 +85,7 @@ class ReactiveCallTest {
             return Mono.just("ran");
         }
 
-        @Locked(value = "o", key = "#key", ttl = "3s")
+        @Locked(value = "o", key = "#key")
         @Transactional
         public <T> Mono<T> inTransaction(Object key, Mono<T> work) {
             return work;
@@ -224,10 +224,7 @@ class ReactiveCallTest {
     @Test
     void aLossRollsTheTransactionBack() {
         orders.inTransaction("kept", pay(1)).block(PATIENCE);
-        Mono<?> losing = pay(2).then(ReactiveLease.get()).doOnNext(lease -> {
-            assertThat(manager.revoke(lease.lockName())).isPresent();
-            Eventually.until(PATIENCE, () -> !lease.isHeld());
-        });
+        Mono<?> losing = pay(2).then(ReactiveLease.get()).doOnNext(lease -> Application.lose(manager, lease));
 
         assertThatExceptionOfType(LeaseLostException.class)
                 .isThrownBy(() -> orders.inTransaction("lost", losing).block(PATIENCE));

@@ -60,7 +60,9 @@ class RetryTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, LockedBeanPostProcessor.class))
             .withPropertyValues(
-                    "polylock.url=memory:" + UUID.randomUUID(), "spring.datasource.generate-unique-name=true");
+                    "polylock.url=memory:" + UUID.randomUUID(),
+                    "spring.datasource.generate-unique-name=true",
+                    Application.PATIENT_REQUESTS);
 
     @EnableRetry
     static class DefaultOrder {}

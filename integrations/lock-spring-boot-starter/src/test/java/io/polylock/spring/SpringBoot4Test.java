@@ -24,8 +24,8 @@ import org.springframework.resilience.annotation.Retryable;
 class SpringBoot4Test {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(
-                    AutoConfigurations.of(PolylockAutoConfiguration.class, DataRedisAutoConfiguration.class));
+            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, DataRedisAutoConfiguration.class))
+            .withPropertyValues(Application.PATIENT_REQUESTS);
 
     @Test
     void refusesARedisConnectionThatNoUrlDescribes() {

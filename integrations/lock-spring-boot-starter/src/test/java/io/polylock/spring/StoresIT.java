@@ -56,7 +56,9 @@ class StoresIT {
         @Profile("redisson")
         RedissonClient redisson(org.springframework.core.env.Environment environment) {
             Config config = new Config();
-            config.useSingleServer().setAddress(environment.getRequiredProperty("redisson.address"));
+            config.useSingleServer()
+                    .setAddress(environment.getRequiredProperty("redisson.address"))
+                    .setTimeout(30_000);
             return Redisson.create(config);
         }
     }
@@ -161,11 +163,12 @@ class StoresIT {
         try (RedisServer redis = RedisServer.start(RedisServerOptions.DEFAULTS.withPassword("right"))) {
             new ApplicationContextRunner()
                     .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
-                    .withPropertyValues("polylock.url=redis://:s3cret@127.0.0.1:" + redis.port())
+                    .withPropertyValues(
+                            Application.PATIENT_REQUESTS, "polylock.url=redis://:s3cret@127.0.0.1:" + redis.port())
                     .run(context -> {
                         assertThat(context).hasNotFailed();
                         Eventually.until(
-                                Duration.ofSeconds(10), () -> output.getAll().contains("password"));
+                                Duration.ofSeconds(30), () -> output.getAll().contains("password"));
                         assertThat(output).contains("at the start").doesNotContain("s3cret");
                     });
         }

@@ -108,12 +108,12 @@ class ThreadContextTest {
 
     static class Refusing {
 
-        @Locked(value = "taken", ifLocked = IfLocked.SKIP, waitFor = "50ms")
+        @Locked(value = "taken", ifLocked = IfLocked.SKIP, waitFor = "0s")
         Mono<String> skipped() {
             return Mono.just("ran");
         }
 
-        @Locked(value = "taken", waitFor = "50ms")
+        @Locked(value = "taken", waitFor = "0s")
         Flux<String> timedOut() {
             return Flux.just("ran");
         }

@@ -12,6 +12,7 @@ import io.polylock.ManagerOptions;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
+import io.polylock.servers.testing.Eventually;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
@@ -87,6 +88,7 @@ class ReadmeTest {
 
     @Test
     void aListenerHearsAsTheDocumentSays() throws Exception {
+        long startNanos = System.nanoTime();
         AtomicLong waits = new AtomicLong();
         Set<String> lost = ConcurrentHashMap.newKeySet();
         // snippet: observing
@@ -106,13 +108,13 @@ class ReadmeTest {
         Lease lease = locks.lock("orders/42")
                 .withTtl(Duration.ofMillis(500))
                 .withoutRenewal()
-                .tryAcquire()
-                .orElseThrow();
-        CountDownLatch over = new CountDownLatch(1);
-        lease.onLost(cause -> over.countDown());
-        assertThat(over.await(30, TimeUnit.SECONDS)).isTrue();
+                .acquire(Duration.ofSeconds(30));
+        Eventually.until(Duration.ofSeconds(30), () -> !lost.isEmpty());
+        assertThat(lease.isHeld()).isFalse();
         locks.close();
-        assertThat(lost).singleElement().asString().matches("orders/42 after PT0\\.\\d+S: EXPIRED");
+        assertThat(lost).singleElement().asString().matches("orders/42 after PT[\\d.]+S: EXPIRED");
+        assertThat(Duration.parse(lost.iterator().next().replaceAll(".* after |: .*", "")))
+                .isBetween(Duration.ofMillis(490), Duration.ofNanos(System.nanoTime() - startNanos));
         assertThat(waits.get()).isNotNegative();
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import static io.polylock.servers.testing.TestRequests.by;
+import static io.polylock.servers.testing.HastyRequests.by;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;

@@ -2,8 +2,8 @@
 package io.polylock.jdbc.internal.mysql;
 
 import static io.polylock.servers.testing.Eventually.until;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 

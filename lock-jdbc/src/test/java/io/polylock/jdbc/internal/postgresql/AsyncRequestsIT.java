@@ -13,8 +13,6 @@ import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.servers.PostgresServer;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
-import io.polylock.spi.BackendUrl;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.lang.reflect.InvocationHandler;
@@ -55,8 +53,7 @@ class AsyncRequestsIT {
     static void start() {
         server = PostgresServer.start();
         admin = Admin.of(server);
-        LockBackend.open(BackendUrl.parse(server.url() + "&polylock.createTable=true"))
-                .close();
+        PatientUrl.backend(server.url() + "&polylock.createTable=true").close();
     }
 
     @AfterAll

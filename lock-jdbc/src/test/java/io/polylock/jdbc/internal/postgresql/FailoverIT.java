@@ -17,7 +17,6 @@ import io.polylock.jdbc.Pool;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
@@ -31,11 +30,13 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The backend around a failover. Each test has its own server, because it changes the settings. */
+@Tag("slow")
 class FailoverIT {
 
     private static final Duration WAIT = Duration.ofSeconds(30);
@@ -49,9 +50,9 @@ class FailoverIT {
     @Test
     void aRunningManagerLeavesAPrimaryThatHasBecomeReadOnly() throws Exception {
         try (PostgresServer next = PostgresServer.start();
-                LockManager onNext = LockManager.open(next.url() + CREATE);
+                LockManager onNext = PatientUrl.manager(next.url() + CREATE);
                 LockManager running =
-                        LockManager.open(primary.url().replace("/polylock", ",127.0.0.1:" + next.port() + "/polylock")
+                        PatientUrl.manager(primary.url().replace("/polylock", ",127.0.0.1:" + next.port() + "/polylock")
                                 + "&targetServerType=primary" + CREATE);
                 Admin admin = Admin.of(primary)) {
             running.lock("job").acquire(WAIT).close();
@@ -71,7 +72,7 @@ class FailoverIT {
     @ParameterizedTest
     @ValueSource(strings = {"", "&options=-c%20client_min_messages=error%20-c%20synchronous_commit=off"})
     void aCommitWhoseWaitForTheStandbyWasCancelledIsUnknown(String options) {
-        try (LockBackend backend = LockBackend.open(BackendUrl.parse(primary.url() + CREATE + options));
+        try (LockBackend backend = PatientUrl.backend(primary.url() + CREATE + options);
                 Admin admin = Admin.of(primary)) {
             LockRequest held = fresh("held").withAnswerWithin(WAIT);
             assertThat(token(backend.tryAcquire(held))).isPositive();

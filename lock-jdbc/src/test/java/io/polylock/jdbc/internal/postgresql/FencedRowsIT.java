@@ -13,6 +13,7 @@ import io.polylock.jdbc.FencedRows;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.TestManagers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +71,7 @@ class FencedRowsIT {
 
     @Test
     void anOutdatedHolderIsRefused() throws Exception {
-        try (LockManager locks = LockManager.of(JdbcLockBackend.of(dataSource))) {
+        try (LockManager locks = TestManagers.of(JdbcLockBackend.of(dataSource))) {
             Lease late = locks.lock("orders/42").tryAcquire().orElseThrow();
             assertThat(late.release()).isNotNull();
             try (Lease successor = locks.lock("orders/42").tryAcquire().orElseThrow()) {

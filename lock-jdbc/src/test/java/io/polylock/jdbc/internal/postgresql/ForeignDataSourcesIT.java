@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import static io.polylock.servers.testing.TestRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.TTL;
 import static io.polylock.servers.testing.TestRequests.contended;
-import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -9,16 +9,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.LockManager;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A listening session that stays idle in a transaction fills the notification queue of the whole server. */
@@ -35,8 +32,7 @@ class FullNotifyQueueIT {
                         PostgresServer.start(PostgresServerOptions.DEFAULTS.with("max_notify_queue_pages=64"));
                 Admin idle = new Admin(DriverManager.getConnection(server.url()));
                 Admin admin = Admin.of(server);
-                JdbcLockBackend backend = (JdbcLockBackend) new JdbcLockBackendFactory()
-                        .open(BackendUrl.parse(server.url() + "&polylock.createTable=true"))) {
+                JdbcLockBackend backend = PatientUrl.backend(server.url() + "&polylock.createTable=true")) {
             LockRequest released = fresh("released");
             LockRequest revoked = fresh("revoked");
             idle.run(
@@ -55,8 +51,8 @@ class FullNotifyQueueIT {
 
             assertThat(admin.ask("SELECT count(*) FROM public.polylock WHERE owner IS NOT NULL"))
                     .isEqualTo("0");
-            try (LockManager waiting = LockManager.open(server.url())) {
-                waiting.lock("released").acquire(Duration.ofSeconds(10)).close();
+            try (LockManager waiting = PatientUrl.manager(server.url())) {
+                waiting.lock("released").acquire(ANSWER_WITHIN).close();
             }
         }
     }

@@ -19,7 +19,6 @@ import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
@@ -226,7 +225,7 @@ class LockTableIT {
     /** The server keeps the plans of statements, and a plan for a table with a few rows would read all of them. */
     @Test
     void noStatementReadsTheWholeTableAfterItHasGrown() throws SQLException {
-        try (LockBackend byUrl = LockBackend.open(BackendUrl.parse(server.url() + "&polylock.pool=1"))) {
+        try (LockBackend byUrl = PatientUrl.backend(server.url() + "&polylock.pool=1")) {
             acquireAndRelease(byUrl, 20, 3);
             execute("VACUUM (ANALYZE) public.polylock");
             acquireAndRelease(byUrl, 20, 3);

@@ -9,10 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.servers.PostgresServer;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
@@ -28,9 +26,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hand-written lock code and Polylock exclude each other on one table, by the SQL of {@code docs/migrating-a-lock-table.md}. */
+@Tag("slow")
 class MigrationIT {
 
     private static final Pattern SQL = Pattern.compile("```sql\n(.*?)```", Pattern.DOTALL);
@@ -102,7 +102,7 @@ class MigrationIT {
         owner.run(page.get(1));
 
         owner.close();
-        backend = (JdbcLockBackend) new JdbcLockBackendFactory().open(BackendUrl.parse(server.url()));
+        backend = PatientUrl.backend(server.url());
     }
 
     @AfterEach

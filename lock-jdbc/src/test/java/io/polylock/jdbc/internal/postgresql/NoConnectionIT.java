@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import static io.polylock.servers.testing.TestRequests.fresh;
+import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -24,6 +24,7 @@ import io.polylock.jdbc.internal.connection.DirectConnection;
 import io.polylock.jdbc.internal.connection.PoolState;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
@@ -136,8 +137,8 @@ class NoConnectionIT {
             try (LockBackend backend = JdbcLockBackend.of(pool)) {
                 ReleaseSignals signals = backend.feature(ReleaseSignals.class).orElseThrow();
                 assertHidden(() -> backend.tryAcquire(fresh("orders/42")));
-                assertHidden(() ->
-                        signals.watch(new LockName("orders/42"), new NoOpSignalListener(), TestRequests.ANSWER_WITHIN));
+                assertHidden(() -> signals.watch(
+                        new LockName("orders/42"), new NoOpSignalListener(), HastyRequests.ANSWER_WITHIN));
             }
         }
     }

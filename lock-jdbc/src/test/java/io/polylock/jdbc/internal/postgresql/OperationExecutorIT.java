@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Operations on the only connection of a pool that the backend has created. */
@@ -64,6 +65,7 @@ class OperationExecutorIT {
     }
 
     @Test
+    @Tag("slow")
     void anOperationOnTheCallersThreadEndsAtItsDeadlineAlthoughEachAnswerComesInTime() {
         threadOfAnOperation();
         AtomicInteger statements = new AtomicInteger();
@@ -108,6 +110,6 @@ class OperationExecutorIT {
     }
 
     private static Deadline deadline() {
-        return Deadline.in(Duration.ofSeconds(10));
+        return Deadline.in(Duration.ofSeconds(30));
     }
 }

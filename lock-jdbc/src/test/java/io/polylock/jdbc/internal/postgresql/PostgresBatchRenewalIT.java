@@ -10,7 +10,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
@@ -34,7 +33,7 @@ class PostgresBatchRenewalIT {
     @Test
     void oneLeaseDoesNotChangeTheResultsOfTheOthers() throws SQLException {
         try (PostgresServer server = PostgresServer.start();
-                LockBackend backend = LockBackend.open(BackendUrl.parse(server.url() + "&polylock.createTable=true"));
+                LockBackend backend = PatientUrl.backend(server.url() + "&polylock.createTable=true");
                 Connection admin = server.connectAsAdmin();
                 Statement statement = admin.createStatement()) {
             LockRequest first = fresh("first");
@@ -69,7 +68,7 @@ class PostgresBatchRenewalIT {
     @Test
     void aLeaseThatEndsDuringTheStatementIsNotRenewed() throws Exception {
         try (PostgresServer server = PostgresServer.start();
-                LockBackend backend = LockBackend.open(BackendUrl.parse(server.url() + "&polylock.createTable=true"));
+                LockBackend backend = PatientUrl.backend(server.url() + "&polylock.createTable=true");
                 Connection admin = server.connectAsAdmin();
                 Connection renewing = server.connectAsAdmin()) {
             List<LockRequest> leases = List.of(fresh("first"), fresh("ending"), fresh("last"));

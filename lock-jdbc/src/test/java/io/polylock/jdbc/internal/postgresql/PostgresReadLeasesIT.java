@@ -13,7 +13,6 @@ import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -52,7 +51,7 @@ class PostgresReadLeasesIT {
     private final Admin admin = Admin.of(SERVER);
 
     private final ServerProxy proxy = ServerProxy.to(SERVER);
-    private final LockBackend backend = open(SERVER.url());
+    private final LockBackend backend = PatientUrl.backend(SERVER.url());
     private final ReaderScenarios scenarios = new ReaderScenarios(backend, NAME);
     private final ReadLeases readers = scenarios.readers();
     private final LockRequest first =
@@ -152,7 +151,7 @@ class PostgresReadLeasesIT {
 
     @Test
     void eachRequestIsOneRoundTrip() {
-        try (LockBackend single = open(proxy.url() + "&polylock.pool=1")) {
+        try (LockBackend single = PatientUrl.backend(proxy.url() + "&polylock.pool=1")) {
             new ReaderScenarios(single, NAME).label();
             proxy.forgetRequests();
 
@@ -189,7 +188,7 @@ class PostgresReadLeasesIT {
         store("00000000 shared 0000000000000000 " + ReaderScenarios.entries(0, 250, FUTURE) + " "
                 + ReaderScenarios.entries(250, 6, PAST));
 
-        try (LockBackend other = open(SERVER.url())) {
+        try (LockBackend other = PatientUrl.backend(SERVER.url())) {
             scenarios.concurrentReadersFillTheGroupExactly(other);
         }
     }
@@ -220,7 +219,7 @@ class PostgresReadLeasesIT {
 
     @Test
     void aRepeatedReleaseEndsTheLockWithTheOtherReader() {
-        try (LockBackend proxied = open(proxy.url() + "&polylock.pool=1")) {
+        try (LockBackend proxied = PatientUrl.backend(proxy.url() + "&polylock.pool=1")) {
             new ReaderScenarios(proxied, NAME)
                     .aRepeatedReleaseEndsTheLockWithTheOtherReader(proxy.faults()::cutNextReply);
         }
@@ -250,10 +249,6 @@ class PostgresReadLeasesIT {
                 .hasMessageContaining("too short")
                 .extracting("outcome")
                 .isEqualTo(Outcome.REFUSED);
-    }
-
-    private static LockBackend open(String url) {
-        return LockBackend.open(BackendUrl.parse(url));
     }
 
     private void store(String owner) {

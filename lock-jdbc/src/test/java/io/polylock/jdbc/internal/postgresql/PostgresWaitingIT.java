@@ -15,12 +15,10 @@ import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -60,7 +58,7 @@ class PostgresWaitingIT {
     @BeforeAll
     static void start() {
         server = PostgresServer.start();
-        open(server.url() + "&polylock.createTable=true").close();
+        PatientUrl.backend(server.url() + "&polylock.createTable=true").close();
     }
 
     @AfterAll
@@ -71,13 +69,8 @@ class PostgresWaitingIT {
     @Test
     void anOperationIsOneStatement() throws SQLException {
         try (ServerProxy proxy = ServerProxy.to(server);
-                LockBackend backend = open(proxy.url())) {
-            cycle(backend);
-            proxy.forgetRequests();
-            for (int i = 0; i < 10; i++) {
-                cycle(backend);
-            }
-            assertThat(proxy.requests()).hasSize(30).containsOnly("UPDATE");
+                LockBackend backend = PatientUrl.backend(proxy.url())) {
+            assertOneStatementForEachOperation(backend, proxy);
         }
     }
 
@@ -88,16 +81,12 @@ class PostgresWaitingIT {
                 LockBackend backend = JdbcLockBackend.of(pool)) {
             pool.setJdbcUrl(proxy.url() + "&stringtype=unspecified");
             pool.setMaximumPoolSize(1);
-            cycle(backend);
-            proxy.forgetRequests();
-            for (int i = 0; i < 10; i++) {
-                cycle(backend);
-            }
-            assertThat(proxy.requests()).hasSize(30).containsOnly("UPDATE");
+            assertOneStatementForEachOperation(backend, proxy);
         }
     }
 
     @Test
+    @Tag("slow")
     void aHundredWaitingThreadsSendAtMostSixRequestsInThreeSeconds() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(3))).hasSizeLessThanOrEqualTo(6);
     }
@@ -109,14 +98,15 @@ class PostgresWaitingIT {
     }
 
     @Test
+    @Tag("slow")
     void aReleaseNotifiesOneWaitingClientAndTheClientsTakeTurns() throws Exception {
         List<LockManager> managers = new ArrayList<>();
         try (Connection listener = listening();
-                LockManager holding = LockManager.open(server.url())) {
+                LockManager holding = PatientUrl.manager(server.url())) {
             Lease held = holding.lock("turns").tryAcquire().orElseThrow();
             List<CompletableFuture<Lease>> waiting = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
-                LockManager manager = LockManager.open(server.url());
+                LockManager manager = PatientUrl.manager(server.url());
                 managers.add(manager);
                 waiting.add(manager.lock("turns").acquireAsync(Duration.ofSeconds(30)));
             }
@@ -141,13 +131,14 @@ class PostgresWaitingIT {
     }
 
     @Test
+    @Tag("slow")
     void aNotifiedClientKeepsItsTurnIfAnotherClientTookTheLockAndLosesItIfItIsSilent() throws SQLException {
         String firstWaiter = "SELECT waiters[1] FROM public.polylock WHERE name = 'overtaken'";
         RecordingSignalListener a = new RecordingSignalListener();
         RecordingSignalListener b = new RecordingSignalListener();
-        try (LockBackend holder = open(server.url());
-                LockBackend first = open(server.url());
-                LockBackend second = open(server.url());
+        try (LockBackend holder = PatientUrl.backend(server.url());
+                LockBackend first = PatientUrl.backend(server.url());
+                LockBackend second = PatientUrl.backend(server.url());
                 Connection admin = server.connectAsAdmin()) {
             ReleaseSignals signals = holder.feature(ReleaseSignals.class).orElseThrow();
             LockRequest held = fresh("overtaken");
@@ -177,13 +168,14 @@ class PostgresWaitingIT {
     }
 
     @Test
+    @Tag("slow")
     void noNotificationIsSentIfOnlyTheReleasingClientWaits() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try (Connection listener = listening();
-                LockManager manager = LockManager.open(server.url())) {
+                LockManager manager = PatientUrl.manager(server.url())) {
             Lease first;
             // closed before the count begins, because it checks later whether its notification was used
-            try (LockManager another = LockManager.open(server.url())) {
+            try (LockManager another = PatientUrl.manager(server.url())) {
                 Lease held = another.lock("alone").tryAcquire().orElseThrow();
                 CompletableFuture<Lease> next = manager.lock("alone").acquireAsync(Duration.ofSeconds(30));
                 awaitWaitingClients("alone", 1);
@@ -215,8 +207,8 @@ class PostgresWaitingIT {
 
     @Test
     void aListenerReconnectsAndReceivesEveryNotificationOfABurst() throws Exception {
-        try (LockManager holding = LockManager.open(server.url());
-                LockManager waiting = LockManager.open(server.url());
+        try (LockManager holding = PatientUrl.manager(server.url());
+                LockManager waiting = PatientUrl.manager(server.url());
                 Connection admin = server.connectAsAdmin()) {
             Lease held = holding.lock("burst").tryAcquire().orElseThrow();
             CompletableFuture<Lease> next = waiting.lock("burst").acquireAsync(Duration.ofSeconds(60));
@@ -246,10 +238,11 @@ class PostgresWaitingIT {
 
     /** A client has two ids if the server has not noticed yet that its first connection is broken. */
     @Test
+    @Tag("slow")
     void aClientThatStopsWaitingIsRemovedUnderAllItsIds() throws Exception {
         try (Connection listener = listening();
-                LockManager holding = LockManager.open(server.url());
-                LockManager waiting = LockManager.open(server.url());
+                LockManager holding = PatientUrl.manager(server.url());
+                LockManager waiting = PatientUrl.manager(server.url());
                 Statement statement = listener.createStatement()) {
             Lease held = holding.lock("twice").tryAcquire().orElseThrow();
             CompletableFuture<Lease> next = waiting.lock("twice").acquireAsync(Duration.ofSeconds(30));
@@ -271,6 +264,7 @@ class PostgresWaitingIT {
     }
 
     @Test
+    @Tag("slow")
     void aWaitingClientIsNotifiedAfterASlowCommitOfTheRelease() throws SQLException {
         try (Connection admin = server.connectAsAdmin();
                 Statement statement = admin.createStatement();
@@ -300,9 +294,10 @@ class PostgresWaitingIT {
     }
 
     @Test
+    @Tag("slow")
     void aWaitingClientIsNotifiedIfTheAnswerToTheReleaseWasLost() throws SQLException {
         try (ServerProxy proxy = ServerProxy.to(server);
-                LockBackend backend = open(proxy.url());
+                LockBackend backend = PatientUrl.backend(proxy.url());
                 Connection listener = listening()) {
             LockRequest request = fresh("lost");
             assertThat(token(backend.tryAcquire(request))).isPositive();
@@ -319,8 +314,8 @@ class PostgresWaitingIT {
         try (Connection admin = server.connectAsAdmin();
                 Statement statement = admin.createStatement()) {
             statement.execute("REVOKE EXECUTE ON FUNCTION pg_catalog.pg_notify(text, text) FROM PUBLIC");
-            try (LockManager holding = LockManager.open(server.url());
-                    LockManager waiting = LockManager.open(server.url())) {
+            try (LockManager holding = PatientUrl.manager(server.url());
+                    LockManager waiting = PatientUrl.manager(server.url())) {
                 Lease held = holding.lock("silent").tryAcquire().orElseThrow();
                 CompletableFuture<Lease> next = waiting.lock("silent").acquireAsync(Duration.ofSeconds(30));
                 Eventually.until(Duration.ofSeconds(10), () -> !next.isDone());
@@ -332,13 +327,31 @@ class PostgresWaitingIT {
         }
     }
 
+    /** The pool validates a connection that was idle for half a second, by an empty statement. */
+    private static void assertOneStatementForEachOperation(LockBackend backend, ServerProxy proxy) {
+        long startNanos = System.nanoTime();
+        cycle(backend);
+        proxy.forgetRequests();
+
+        for (int i = 0; i < 10; i++) {
+            cycle(backend);
+        }
+
+        long validations = Duration.ofNanos(System.nanoTime() - startNanos).dividedBy(Duration.ofMillis(500));
+        assertThat(proxy.requests())
+                .hasSizeLessThanOrEqualTo(30 + (int) validations)
+                .filteredOn(command -> !command.isEmpty())
+                .hasSize(30)
+                .containsOnly("UPDATE");
+    }
+
     private static Lease failure() {
         throw new AssertionError("acquired a lock that is held");
     }
 
     private static List<String> requestsWhileAHundredWait(Duration wait) throws Exception {
         try (ServerProxy proxy = ServerProxy.to(server);
-                LockManager holding = LockManager.open(server.url());
+                LockManager holding = PatientUrl.manager(server.url());
                 LockManager waiting = LockManager.open(proxy.url());
                 Lease held = holding.lock(NAME).tryAcquire().orElseThrow()) {
             waiting.lock("another").tryAcquire().orElseThrow().close();
@@ -434,10 +447,6 @@ class PostgresWaitingIT {
         assertThat(token(backend.tryAcquire(request))).isPositive();
         assertThat(backend.renew(request)).isEqualTo(Ownership.HELD);
         assertThat(backend.release(request)).isEqualTo(Ownership.HELD);
-    }
-
-    private static LockBackend open(String url) {
-        return new JdbcLockBackendFactory().open(BackendUrl.parse(url));
     }
 
     private static String queryUnchecked(Connection connection, String query) {

@@ -2,9 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.servers.PostgresServer;
-import io.polylock.spi.BackendUrl;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,9 +27,8 @@ class QueryModesIT {
     @ParameterizedTest
     @ValueSource(strings = {"simple", "extended", "extendedForPrepared", "extendedCacheEverything"})
     void everyOperationWorks(String mode) throws Exception {
-        try (JdbcLockBackend backend = (JdbcLockBackend) new JdbcLockBackendFactory()
-                .open(BackendUrl.parse(server.url() + "&polylock.createTable=true&preferQueryMode=" + mode
-                        + "&polylock.table=" + mode.toLowerCase(Locale.ROOT)))) {
+        try (JdbcLockBackend backend = PatientUrl.backend(server.url() + "&polylock.createTable=true&preferQueryMode="
+                + mode + "&polylock.table=" + mode.toLowerCase(Locale.ROOT))) {
             AllOperations.assertWork(backend);
         }
     }

@@ -15,7 +15,6 @@ import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.servers.testing.Eventually;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -42,8 +41,8 @@ class QueryPlansIT {
 
     @Test
     void statementsOnTheOwnPoolReadOnlyTheirRows() {
-        try (LockBackend backend = LockBackend.open(
-                BackendUrl.parse(SERVER.url() + "&prepareThreshold=1&polylock.pool=1&polylock.table=own"))) {
+        try (LockBackend backend =
+                PatientUrl.backend(SERVER.url() + "&prepareThreshold=1&polylock.pool=1&polylock.table=own")) {
             useWhileTheTableGrows((JdbcLockBackend) backend, "own");
         }
         assertOnlyTheCleanupReadAllRows("own");

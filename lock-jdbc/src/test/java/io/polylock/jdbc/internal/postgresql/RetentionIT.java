@@ -7,7 +7,6 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.PostgresServer;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -22,20 +21,20 @@ class RetentionIT {
     void shortLivedAndRunningClientsDeleteOnlyRowsThatAreOlderThanTheirRetention() {
         try (PostgresServer server = PostgresServer.start();
                 Admin admin = Admin.of(server)) {
-            open(server.url() + "&polylock.createTable=true").close();
+            PatientUrl.backend(server.url() + "&polylock.createTable=true").close();
             admin.run(
                     "INSERT INTO public.polylock SELECT age, NULL, 'idle', 1, now(), now() - age::interval FROM unnest('{2h,30min}'::text[]) AS age");
             LongSupplier idleRows = () -> admin.number("SELECT count(*) FROM public.polylock WHERE label = 'idle'");
 
             until(LONG, () -> {
-                try (LockBackend job = open(server.url())) {
+                try (LockBackend job = PatientUrl.backend(server.url())) {
                     job.tryAcquire(fresh("held").withAnswerWithin(LONG));
                 }
                 return idleRows.getAsLong() < 2;
             });
             assertThat(idleRows.getAsLong()).isEqualTo(1);
 
-            try (LockBackend service = open(server.url() + "&polylock.retention=1000")) {
+            try (LockBackend service = PatientUrl.backend(server.url() + "&polylock.retention=1000")) {
                 until(LONG, () -> {
                     contended(service.tryAcquire(fresh("held").withAnswerWithin(LONG)));
                     return idleRows.getAsLong() == 0;
@@ -48,21 +47,17 @@ class RetentionIT {
     void aShortLivedClientReachesIdleRowsBehindManyThatAreInUse() {
         try (PostgresServer server = PostgresServer.start();
                 Admin admin = Admin.of(server)) {
-            open(server.url() + "&polylock.createTable=true").close();
+            PatientUrl.backend(server.url() + "&polylock.createTable=true").close();
             admin.run(
                     "INSERT INTO public.polylock SELECT 'a' || n, NULL, '', 1, now(), now() FROM generate_series(1, 100000) AS n");
             admin.run("INSERT INTO public.polylock VALUES ('z', NULL, 'idle', 1, now(), now() - interval '2h')");
 
             until(LONG, () -> {
-                try (LockBackend job = open(server.url())) {
+                try (LockBackend job = PatientUrl.backend(server.url())) {
                     job.tryAcquire(fresh("job").withAnswerWithin(LONG));
                 }
                 return admin.number("SELECT count(*) FROM public.polylock WHERE name = 'z'") == 0;
             });
         }
-    }
-
-    private static LockBackend open(String url) {
-        return LockBackend.open(BackendUrl.parse(url));
     }
 }

@@ -11,15 +11,14 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,10 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Settings of an application on a pooled connection have no effect. Settings of the operator of the server have. */
 class SessionStateIT {
 
-    private static final String NAME = "orders/42";
-
     private static PostgresServer server;
     private static Admin admin;
+
+    private final String name = "orders/" + UUID.randomUUID();
 
     @BeforeAll
     static void start() {
@@ -71,18 +70,18 @@ class SessionStateIT {
         try (HikariDataSource pool = pool(setting);
                 JdbcLockBackend backend = JdbcLockBackend.of(pool);
                 JdbcLockBackend other = open("")) {
-            LockRequest earlier = fresh(NAME);
+            LockRequest earlier = fresh(name);
             long before = token(other.tryAcquire(earlier));
             assertThat(other.release(earlier)).isEqualTo(Ownership.HELD);
             for (int round = 0; round < 3; round++) {
-                LockRequest request = fresh(NAME);
+                LockRequest request = fresh(name);
                 assertThat(token(backend.tryAcquire(request))).isGreaterThan(before);
-                contended(other.tryAcquire(fresh(NAME)));
-                contended(backend.tryAcquire(fresh(NAME)));
+                contended(other.tryAcquire(fresh(name)));
+                contended(backend.tryAcquire(fresh(name)));
                 assertThat(backend.renew(request)).isEqualTo(Ownership.HELD);
                 assertThat(backend.release(request)).isEqualTo(Ownership.HELD);
             }
-            new ReaderScenarios(backend, NAME).everyOperationWorks();
+            new ReaderScenarios(backend, name).everyOperationWorks();
             try (Admin session = new Admin(pool.getConnection())) {
                 assertThat(session.ask("SHOW role")).isEqualTo(setting.contains("ROLE") ? "bystander" : "none");
                 assertThat(session.ask("SHOW search_path")).contains(setting.contains("path") ? "own" : "public");
@@ -133,7 +132,7 @@ class SessionStateIT {
     }
 
     private static JdbcLockBackend open(String options) {
-        return (JdbcLockBackend) new JdbcLockBackendFactory().open(BackendUrl.parse(server.url() + options));
+        return PatientUrl.backend(server.url() + options);
     }
 
     /** A pool that runs these commands on each new connection. */

@@ -14,9 +14,9 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.LockedRowRequests;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -30,6 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests that would wait for a connection. A request whose reply is held occupies the only one, so that the next ones form a batch. */
@@ -58,7 +59,7 @@ class SharedStatementsIT {
     @BeforeEach
     void connect() {
         proxy = ServerProxy.to(server);
-        backend = LockBackend.open(BackendUrl.parse(proxy.url() + "&polylock.pool=1&polylock.createTable=true"));
+        backend = PatientUrl.backend(proxy.url() + "&polylock.pool=1&polylock.createTable=true");
     }
 
     @AfterEach
@@ -96,16 +97,16 @@ class SharedStatementsIT {
 
     @Test
     void aSharedReleaseChecksEachOwner() throws Exception {
-        List<LockRequest> held = List.of(patient("a"), patient("b"), patient("c"));
+        List<LockRequest> held = List.of(fresh("a"), fresh("b"), fresh("c"));
         held.forEach(request -> token(backend.tryAcquire(request)));
         proxy.faults().holdNextReply();
         LockRequest occupier = held.get(2);
         Future<Ownership> first = CompletableFuture.supplyAsync(() -> backend.release(occupier));
         until(LONG, () -> count("*", "owner IS NULL") == 1);
         Future<Ownership> own = queue(() -> backend.release(held.get(0)));
-        Future<Ownership> stranger = queue(() ->
-                backend.release(TestRequests.by(held.get(0).owner(), "b", LONG).withAnswerWithin(LONG)));
-        Future<Ownership> absent = queue(() -> backend.release(patient("d")));
+        Future<Ownership> stranger =
+                queue(() -> backend.release(TestRequests.by(held.get(0).owner(), "b", LONG)));
+        Future<Ownership> absent = queue(() -> backend.release(fresh("d")));
 
         proxy.faults().letGo();
 
@@ -132,13 +133,14 @@ class SharedStatementsIT {
     }
 
     @Test
+    @Tag("slow")
     void aLockedRowFailsNoOtherRequest() throws Exception {
         admin.run("INSERT INTO public.polylock VALUES ('locked', NULL, '', 1, now(), now())");
         try (Admin blocker = Admin.of(server)) {
             blocker.run("BEGIN; UPDATE public.polylock SET label = 'x'");
             occupy();
             Future<Acquisition> other = acquire("other");
-            Future<Acquisition> locked = queue(() -> backend.tryAcquire(fresh("locked")));
+            Future<Acquisition> locked = queue(() -> backend.tryAcquire(HastyRequests.fresh("locked")));
 
             proxy.faults().letGo();
 
@@ -170,6 +172,7 @@ class SharedStatementsIT {
     }
 
     @Test
+    @Tag("slow")
     void requestsForRowsThatWereFoundLockedTakeTurnsOnOneConnection() throws Exception {
         try (Admin blocker = Admin.of(server)) {
             lockedRows(blocker).occupyOneConnectionAfterAFailure();
@@ -178,8 +181,8 @@ class SharedStatementsIT {
 
     private LockedRowRequests lockedRows(Admin blocker) {
         backend.close();
-        backend = LockBackend.open(BackendUrl.parse(proxy.url()));
-        token(backend.tryAcquire(patient("warm-up")));
+        backend = PatientUrl.backend(proxy.url());
+        token(backend.tryAcquire(fresh("warm-up")));
         admin.run("INSERT INTO public.polylock SELECT unnest('{a,b,c}'::text[]), NULL, '', 1, now(), now()");
         blocker.run("BEGIN; UPDATE public.polylock SET label = 'x'");
         return new LockedRowRequests(
@@ -188,23 +191,19 @@ class SharedStatementsIT {
                 () -> blocker.run("ROLLBACK"));
     }
 
-    private static LockRequest patient(String name) {
-        return fresh(name).withAnswerWithin(LONG);
-    }
-
     private static long count(String what, String condition) {
         return admin.number("SELECT count(" + what + ") FROM public.polylock WHERE " + condition);
     }
 
     private void occupy() {
-        token(backend.tryAcquire(patient("warm-up")));
+        token(backend.tryAcquire(fresh("warm-up")));
         proxy.faults().holdNextReply();
-        new Thread(() -> backend.tryAcquire(patient("occupier"))).start();
+        new Thread(() -> backend.tryAcquire(fresh("occupier"))).start();
         until(LONG, () -> count("*", "name = 'occupier'") == 1);
     }
 
     private Future<Acquisition> acquire(String name) {
-        return queue(() -> backend.tryAcquire(patient(name)));
+        return queue(() -> backend.tryAcquire(fresh(name)));
     }
 
     private static <T> Future<T> queue(Callable<T> request) {

@@ -11,11 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.StoredFormatScenario;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -61,7 +59,7 @@ class StoredFormatIT {
         session = new Admin(DriverManager.getConnection(server.url()));
         format1 = new Format1Client(session);
         format1.createTable();
-        backend = (JdbcLockBackend) new JdbcLockBackendFactory().open(BackendUrl.parse(server.url()));
+        backend = PatientUrl.backend(server.url());
     }
 
     @AfterEach

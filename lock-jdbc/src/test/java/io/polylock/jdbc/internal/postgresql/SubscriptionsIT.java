@@ -13,7 +13,6 @@ import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -111,6 +110,6 @@ class SubscriptionsIT {
     }
 
     private static LockBackend open(String url) {
-        return LockBackend.open(BackendUrl.parse(url + "&polylock.createTable=true"));
+        return PatientUrl.backend(url + "&polylock.createTable=true");
     }
 }

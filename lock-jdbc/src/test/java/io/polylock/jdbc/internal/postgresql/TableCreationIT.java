@@ -10,10 +10,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Creation of the lock table by roles with and without the right to do it. */
@@ -76,6 +75,7 @@ class TableCreationIT {
     }
 
     @Test
+    @Tag("slow")
     void theErrorOfTheCreationIsReportedIfTheNextConnectionFailsToo() {
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(server.url());
@@ -97,6 +97,7 @@ class TableCreationIT {
     }
 
     @Test
+    @Tag("slow")
     void servicesThatStartAtTheSameTimeCreateTheTableOnce() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(SERVICES);
         try {
@@ -123,7 +124,6 @@ class TableCreationIT {
     }
 
     private LockBackend open(String options) {
-        return new JdbcLockBackendFactory()
-                .open(BackendUrl.parse(server.url() + "&polylock.createTable=true" + options));
+        return PatientUrl.backend(server.url() + "&polylock.createTable=true" + options);
     }
 }

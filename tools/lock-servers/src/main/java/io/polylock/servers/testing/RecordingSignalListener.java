@@ -4,6 +4,7 @@ package io.polylock.servers.testing;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
+import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -19,9 +20,12 @@ public final class RecordingSignalListener implements ReleaseSignals.SignalListe
 
     public static ReleaseSignals.Subscription watch(
             LockBackend backend, String name, ReleaseSignals.SignalListener listener) {
-        return backend.feature(ReleaseSignals.class)
-                .orElseThrow()
-                .watch(new LockName(name), listener, TestRequests.ANSWER_WITHIN);
+        return watch(backend, name, listener, TestRequests.ANSWER_WITHIN);
+    }
+
+    static ReleaseSignals.Subscription watch(
+            LockBackend backend, String name, ReleaseSignals.SignalListener listener, Duration limit) {
+        return backend.feature(ReleaseSignals.class).orElseThrow().watch(new LockName(name), listener, limit);
     }
 
     @Override

@@ -27,7 +27,6 @@ public record StoredFormatScenario(LockBackend backend, String name) {
 
     public static final Duration HOUR = Duration.ofHours(1);
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final long PAST_TOKEN = 1_700_000_000_000_000L;
 
     /** Ahead of the clock, so that the next token can only come from the stored one. */
@@ -44,11 +43,15 @@ public record StoredFormatScenario(LockBackend backend, String name) {
         assertAnHour(contended(tryAcquire()).freeIn().orElseThrow());
 
         Inspection inspection = backend.feature(Inspection.class).orElseThrow();
-        Holder holder = inspection.inspect(new LockName(name), LIMIT).orElseThrow();
+        Holder holder = inspection
+                .inspect(new LockName(name), TestRequests.ANSWER_WITHIN)
+                .orElseThrow();
         Optional<String> label = Optional.of("worker-7");
         assertEqual(new Holder(name, "01234567", label, holder.remaining(), OptionalLong.of(PAST_TOKEN)), holder);
         assertAnHour(holder.remaining().orElseThrow());
-        List<Holder> listed = inspection.list(Optional.empty(), 10, LIMIT).holders();
+        List<Holder> listed = inspection
+                .list(Optional.empty(), 10, TestRequests.ANSWER_WITHIN)
+                .holders();
         assertEqual(List.of(label), listed.stream().map(Holder::label).toList());
     }
 
@@ -92,7 +95,7 @@ public record StoredFormatScenario(LockBackend backend, String name) {
     }
 
     private Acquisition tryAcquire() {
-        return backend.tryAcquire(TestRequests.fresh(name).withAnswerWithin(LIMIT));
+        return backend.tryAcquire(TestRequests.fresh(name));
     }
 
     private static void assertEqual(Object expected, Object actual) {

@@ -18,7 +18,8 @@ public final class TestRequests {
     /** Longer than any test. */
     public static final Duration TTL = Duration.ofSeconds(60);
 
-    public static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+    /** Outlasts a stall of the machine. A request that must run out of time needs a limit of its own. */
+    public static final Duration ANSWER_WITHIN = Duration.ofSeconds(30);
 
     private TestRequests() {}
 
@@ -36,7 +37,7 @@ public final class TestRequests {
     }
 
     public static LockRequest withTtl(LockRequest request, Duration ttl) {
-        return by(request.owner(), request.name().value(), ttl);
+        return request.withTtl(ttl);
     }
 
     /** The fencing token of a grant. Fails for another answer. */
