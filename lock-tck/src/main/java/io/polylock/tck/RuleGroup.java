@@ -61,6 +61,12 @@ abstract class RuleGroup {
     /** The time after the end of a TTL at which the rules take a lock as expired. */
     private static final Duration AFTER_EXPIRY = Duration.ofMillis(100);
 
+    /**
+     * The time after its limit in which a request may still end. A client waits briefly to learn the outcome (a quorum 100 ms), its timer
+     * may be coarse, and its threads may wait for a processor.
+     */
+    private static final Duration OVERRUN = TimeoutScale.stretch(Duration.ofMillis(500));
+
     private static final String MUST_BE_GRANTED =
             "nobody holds the lock (it is new or released, or its TTL has ended), so it must be granted"
                     + " (if EXP-1 fails too, correct that first, because many rules prepare an expired lock)";
@@ -249,15 +255,16 @@ abstract class RuleGroup {
     }
 
     /**
-     * Returns the exception of a request that must fail within its time limit. Allows four times the limit, because the machine may
-     * be busy.
+     * Returns the exception of a request that must fail within its time limit. The time for which the JVM stood still does not
+     * count, because no client can end a request then.
      */
     LockBackendException failureWithin(Duration limit, Executable request) {
+        Duration stalledBefore = time().stalled();
         long start = time().nanos();
         LockBackendException failure = assertThrows(LockBackendException.class, request);
-        Duration took = time().since(start);
+        Duration took = time().since(start).minus(time().stalled().minus(stalledBefore));
         assertTrue(
-                took.compareTo(limit.multipliedBy(4)) < 0, "a request with a time limit of " + limit + " took " + took);
+                took.compareTo(limit.plus(OVERRUN)) < 0, "a request with a time limit of " + limit + " took " + took);
         return failure;
     }
 

@@ -24,7 +24,7 @@ final class StallDetector implements AutoCloseable {
 
     private final Thread thread = new Thread(this::measure, "tck-stall-detector");
     private final long startNanos = System.nanoTime();
-    private volatile long lastWakeNanos = startNanos;
+    private volatile Stalls stalls = new Stalls(startNanos, 0);
     private volatile long longestDelayNanos;
     private volatile long totalDelayNanos;
     private volatile boolean closed;
@@ -47,9 +47,14 @@ final class StallDetector implements AutoCloseable {
         return Duration.ofNanos(longestDelayNanos());
     }
 
+    /** Returns the sum of all delays of 50 ms or more, including that of the present sleep. */
+    Duration stalled() {
+        return Duration.ofNanos(stalls.until(System.nanoTime()).sumNanos());
+    }
+
     /** Includes the present sleep, because the caller may get a processor before the sleeping thread does. */
     private long longestDelayNanos() {
-        long lastWake = lastWakeNanos;
+        long lastWake = stalls.lastWakeNanos();
         return Math.max(System.nanoTime() - lastWake, longestDelayNanos);
     }
 
@@ -64,10 +69,12 @@ final class StallDetector implements AutoCloseable {
         while (!closed) {
             LockSupport.parkNanos(INTERVAL_NANOS);
             long now = System.nanoTime();
-            longestDelayNanos = Math.max(longestDelayNanos, now - lastWakeNanos);
-            sum += Math.max(0, now - lastWakeNanos - INTERVAL_NANOS);
+            Stalls before = stalls;
+            long slept = now - before.lastWakeNanos();
+            longestDelayNanos = Math.max(longestDelayNanos, slept);
+            sum += Math.max(0, slept - INTERVAL_NANOS);
             totalDelayNanos = sum;
-            lastWakeNanos = now;
+            stalls = before.until(now);
         }
     }
 
@@ -75,5 +82,20 @@ final class StallDetector implements AutoCloseable {
     public void close() {
         closed = true;
         LockSupport.unpark(thread);
+    }
+
+    /**
+     * The stalls up to the end of a sleep. Both values change together, so that no reader counts a stall twice.
+     *
+     * @param lastWakeNanos the end of the sleep
+     * @param sumNanos the sum of the stalls
+     */
+    record Stalls(long lastWakeNanos, long sumNanos) {
+
+        /** Adds the next sleep, which ends at the given time. */
+        Stalls until(long wakeNanos) {
+            long delay = wakeNanos - lastWakeNanos - INTERVAL_NANOS;
+            return new Stalls(wakeNanos, delay >= STALL_NANOS ? sumNanos + delay : sumNanos);
+        }
     }
 }

@@ -105,6 +105,14 @@ final class TestTime {
         return Duration.ofNanos(clock.nanoTime() - startNanos);
     }
 
+    /**
+     * Returns the time for which the threads of this JVM have stood still in this attempt, so that no client could run. It is zero on a
+     * virtual clock.
+     */
+    Duration stalled() {
+        return stallDetector.map(StallDetector::stalled).orElse(Duration.ZERO);
+    }
+
     /** Lets time pass; returns at once if the duration is negative. */
     void elapse(Duration duration) {
         if (duration.isNegative()) {

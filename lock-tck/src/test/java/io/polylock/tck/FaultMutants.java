@@ -143,6 +143,17 @@ final class FaultMutants {
                                 }
                             }
                         }),
+                ofBackend(
+                        "Y16",
+                        "ends a request after three times its time limit",
+                        "FLT-13",
+                        (correct, store) -> new DelegatingBackend(correct) {
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                return super.tryAcquire(request.withAnswerWithin(
+                                        request.answerWithin().multipliedBy(3)));
+                            }
+                        }),
                 ofBackend("F159", "continues to use a broken connection", "WAY-8", (correct, store) -> {
                     Set<LockBackend> broken = ConcurrentHashMap.newKeySet();
                     return new DelegatingBackend(correct) {
