@@ -17,12 +17,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the simulation for 4,000 seeds. {@code -Dpolylock.schedules=1000000} runs more seeds, and {@code -Dpolylock.seed=42}
+ * Runs the simulation for 20,000 seeds. {@code -Dpolylock.schedules=1000000} runs more seeds, and {@code -Dpolylock.seed=42}
  * repeats one.
  */
 class SimulationTest {
 
-    private static final long SCHEDULES = Long.getLong("polylock.schedules", 4_000);
+    private static final long SCHEDULES = Long.getLong("polylock.schedules", 20_000);
     private static final long SEED = Long.getLong("polylock.seed", -1);
     private static final long SCHEDULES_PER_DEFECT = 3_000;
 
