@@ -31,10 +31,11 @@
     <module>lock-bom</module>
     <module>lock-api</module>
     <module>lock-tck</module>
+    <!-- the first of the backends, because its tests take longest and the integrations wait for it -->
+    <module>lock-jdbc</module>
     <module>lock-redis-simple</module>
     <module>lock-redisson</module>
     <module>lock-redlock</module>
-    <module>lock-jdbc</module>
     <module>lock-mongodb</module>
     <module>integrations/lock-micrometer</module>
     <module>integrations/lock-shedlock</module>
@@ -122,10 +123,10 @@
     <test.tools/>
     <!-- what -Pwide runs: clusters and sentinels, TLS, rights and misconfigured servers, searches through many schedules, the kit on wrong backends, and applications in several processes -->
     <test.wide>topology | setup | search | mutants | applications</test.wide>
-    <!-- what -Pslow runs: the longest tests with the settings of the default build, which must stay within ten minutes -->
-    <test.slow>slow | twenty-jvms</test.slow>
+    <!-- what -Pslow runs: the longest tests, and the rules of the kit that need a manager or processes, in real time -->
+    <test.slow>slow | ((manager-rule | process-rule) &amp; !virtual-time)</test.slow>
     <!-- what takes minutes runs with -Pfull, what needs root with -Proot, what needs MariaDB or MySQL with -Pmysql, and MongoDB with -Pmongodb -->
-    <excludedGroups>full | root | mysql | mongodb | ${test.wide} | ${test.slow}</excludedGroups>
+    <excludedGroups>full | root | mysql | mongodb | twenty-jvms | ${test.wide} | ${test.slow}</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -604,7 +605,8 @@
       <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <groups>${test.slow}</groups>
-        <excludedGroups>full | root | mysql | mongodb | ${test.wide}</excludedGroups>
+        <!-- the start of twenty JVMs stalls other tests, so .ci/run runs that rule alone -->
+        <excludedGroups>full | root | mysql | mongodb | twenty-jvms | ${test.wide}</excludedGroups>
       </properties>
     </profile>
     <profile>

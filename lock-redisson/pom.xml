@@ -78,7 +78,7 @@
       <id>redisson-3</id>
       <properties>
         <skipTests>false</skipTests>
-        <excludedGroups>full | root | mysql | mongodb | topology</excludedGroups>
+        <excludedGroups>full | root | mysql | mongodb | topology | manager-rule | process-rule</excludedGroups>
       </properties>
       <build>
         <plugins>

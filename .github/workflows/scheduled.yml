@@ -17,7 +17,7 @@ jobs:
       matrix:
         arguments:
           - -Pfull
-          - -Predisson-3 -pl lock-redisson -am
+          - -Predisson-3 -pl lock-redisson -am '-DexcludedGroups=full | topology'
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -77,6 +77,7 @@ jobs:
         run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge tzdata '${{ matrix.package }}'
       - run: echo "${{ matrix.setting }}" >>"$GITHUB_ENV"
       - run: >-
-          mvn -B -ntp verify ${{ matrix.profile }} -pl lock-redis-simple,lock-redisson,lock-jdbc,lock-mongodb -am
+          mvn -B -ntp verify ${{ matrix.profile || '-DexcludedGroups=twenty-jvms' }}
+          -pl lock-redis-simple,lock-redisson,lock-jdbc,lock-mongodb -am
           -Dtest=none -Dit.test=${{ matrix.tests }}
           -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false

@@ -77,7 +77,33 @@
     </plugins>
   </build>
 
+  <!-- Only the builds of this repository need the profiles. Without them, all rules of the kit run. -->
   <profiles>
+    <profile>
+      <!-- the default build of this repository runs the rules for backends -->
+      <id>in-the-repository</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../../lock-tck/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <excludedGroups>slow | manager-rule | process-rule</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <groups>slow | manager-rule | process-rule</groups>
+        <excludedGroups>twenty-jvms</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <id>full</id>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
     <profile>
       <!-- the fast build of this repository leaves out what takes a minute -->
       <id>fast</id>
@@ -95,6 +121,13 @@
     <profile>
       <!-- this build of the repository runs only the tests on MariaDB or MySQL -->
       <id>mysql</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- the same for MongoDB -->
+      <id>mongodb</id>
       <properties>
         <skipTests>true</skipTests>
       </properties>

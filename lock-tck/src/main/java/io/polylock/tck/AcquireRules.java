@@ -41,6 +41,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "ACQ-1 MUST grant a free lock to the first owner token that asks for it, and answer contended to every other owner token")
@@ -67,6 +68,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "ACQ-2 MUST change nothing when it answers contended, and MUST NOT report more time than is left of the holder's TTL")
@@ -109,6 +111,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @OnEveryFreeLock
     @DisplayName("ACQ-3 MUST NOT grant a lock a second time to a thread that already holds it")
     void acq3_isNotReentrant() throws Exception {
@@ -124,6 +127,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "ACQ-4 MUST answer a repeated request with the same owner token like the first: granted, with the same fencing token and a restarted TTL, and one release frees the lock")
@@ -170,6 +174,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("ACQ-5 MUST keep locks with different names separate")
     void acq5_locksWithDifferentNamesAreSeparate() {
@@ -194,6 +199,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ACQ-6 MUST ask the store exactly once, without a pause, when the wait is zero")
     void acq6_aWaitOfZeroIsOneAttempt() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
@@ -211,6 +217,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "ACQ-7 MUST give a released lock to a waiting call without waiting for the end of the released lease's TTL")
     void acq7_aWaiterGetsAReleasedLock() throws Exception {
@@ -231,6 +238,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ACQ-8 MUST end a wait at its deadline with no lock held, and report what it knows about the holder")
     void acq8_aWaitEndsAtItsDeadline() throws Exception {
         LockBackend backend = environment().backend();
@@ -272,6 +280,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ACQ-9 MUST accept the longest wait that a Duration can express")
     void acq9_aWaitMayBeEndless() throws Exception {
         String name = environment().newLockName();
@@ -289,6 +298,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ACQ-10 MUST NOT limit a wait by the TTL that the caller asks for")
     void acq10_aWaitMayBeLongerThanTheTtl() throws Exception {
         String name = environment().newLockName();
@@ -307,6 +317,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ACQ-11 MUST NOT send more requests during a wait than a poll whose pauses double")
     void acq11_waitingSendsFewRequests() throws Exception {
         String name = environment().newLockName();
@@ -323,6 +334,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("ACQ-12 MUST take every answer from the store, and not from what the client remembers")
     void acq12_remembersNoAnswer() {
@@ -344,6 +356,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("ACQ-13 MUST store a lock together with its expiry, so that at no moment a lock exists without one")
     void acq13_everyLockHasAnExpiry() {
@@ -375,6 +388,7 @@ abstract class AcquireRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "ACQ-14 MUST NOT keep a lock for a call whose wait ended without it, however close to the deadline the lock became free")
     void acq14_aWaitThatEndedHoldsNothing() throws Exception {

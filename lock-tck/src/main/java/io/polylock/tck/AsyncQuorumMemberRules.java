@@ -28,6 +28,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** AQM: the requests of a quorum to a node, for which no thread waits. */
+@BackendRule
 abstract class AsyncQuorumMemberRules extends RuleGroup {
 
     private static final Duration SKEW = Duration.ofSeconds(1);

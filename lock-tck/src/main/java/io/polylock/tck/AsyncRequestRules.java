@@ -67,6 +67,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("ARQ-1 MUST name itself as the backend of the feature")
     void arq1_namesItself() {
         LockBackend backend = environment().backend();
@@ -78,6 +79,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "ARQ-2 MUST give each of many requests in flight its own answer, and leave the same record in the store as the operation")
@@ -145,6 +147,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("ARQ-3 MUST signal a release as the operation does")
     void arq3_signalsARelease() {
         LockBackend other = environment().backend();
@@ -166,6 +169,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "ARQ-4 MUST NOT block when the store is silent, and MUST complete each stage within the time limit of its own request, with a true outcome")
@@ -210,6 +214,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName(
             "ARQ-5 MUST complete each stage within its time limit, with a true outcome, when a connection broke or became silent before an answer")
@@ -232,6 +237,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName(
             "ARQ-6 MUST complete the stages in flight within their time limit when it is closed, and later stages with IllegalStateException")
@@ -309,6 +315,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "ARQ-7 MUST answer renewals and releases while acquire requests keep arriving, with 512 of them in flight")
     void arq7_acquiresStarveNoHolder() {
@@ -347,6 +354,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName("ARQ-8 MUST release a lock whose grant arrives after the application has cancelled its future")
     void arq8_aLateGrantIsReleased() {

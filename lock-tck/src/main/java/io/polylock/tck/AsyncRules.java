@@ -28,6 +28,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** ASY: acquiring by a future. */
+@ManagerRule
 abstract class AsyncRules extends WaitingRuleGroup {
 
     AsyncRules(Supplier<TckEnvironment> environment) {

@@ -59,6 +59,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "WAY-1 MUST NOT take an acquire request as answered when its connection broke or became silent, and MUST undo it long before its TTL ends")
@@ -80,6 +81,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName("WAY-2 MUST NOT lose a lease because the connection of one renewal broke or became silent")
     void way2_oneRenewalWithoutAnAnswerIsNoLoss() throws Exception {
@@ -104,6 +106,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "WAY-3 MUST return UNKNOWN when the connection of a release broke or became silent, and MUST ensure that the lock becomes free")
@@ -126,6 +129,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName("WAY-4 MUST undo an acquire request even if its connection delivers it after the first undo")
     void way4_anAcquireDeliveredAfterItsUndoIsUndone() {
@@ -146,6 +150,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName("WAY-5 MUST NOT free the lock of a successor by a release that was delayed on its way to the store")
     void way5_aLateReleaseFreesNoSuccessor() {
@@ -164,6 +169,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName(
             "WAY-6 MUST NOT extend the lock of a successor, or take a free lock, by a renewal that was delayed on its way to the store")
@@ -179,8 +185,8 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
         String passedOn = holdRenewalOfFreeLock(connection, other);
         acquire(other, passedOn, time().ttl());
         connection.letGo();
-        time().eventually("the successor's TTL ends", TestTime.BEFORE_SAFETY_POLL, () -> environment()
-                .isFree(other, passedOn));
+        Duration limit = time().ttl().plus(TestTime.BEFORE_SAFETY_POLL); // far less than the TTL of the late renewal
+        time().eventually("the successor's TTL ends", limit, () -> environment().isFree(other, passedOn));
     }
 
     /** Creates a free lock for which a renewal of its previous holder is held on the connection. */
@@ -193,6 +199,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "WAY-7 MUST count the validity from before the request when the answer was delayed, and MUST NOT return a lease that arrives too late")
@@ -229,6 +236,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName("WAY-8 MUST work again at once after all connections broke, with at most one failed request")
     void way8_brokenConnectionsAreReplaced() {
@@ -284,6 +292,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName("WAY-9 MUST have no more connections than before after many of them broke, and MUST still work")
     void way9_noConnectionIsLeaked() {
@@ -323,6 +332,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "WAY-10 MUST report the signal gap to a waiting manager when the connection for release signals broke, unless it delivers the signals of that time later, and MUST wake the manager by release signals again")
@@ -376,6 +386,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName("WAY-11 MUST end a request that gets no connection within its time limit, as not applied")
     void way11_aRequestWithoutAConnectionEndsInTime() throws Exception {
@@ -413,6 +424,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName("WAY-12 MUST react to an interrupt while it waits for a connection, and hold nothing")
     void way12_anInterruptEndsTheWaitForAConnection() {
@@ -433,6 +445,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName("WAY-13 MUST repeat a release that got no connection until the lock is free")
     void way13_aReleaseWithoutAConnectionIsRepeated() throws Exception {
@@ -453,6 +466,7 @@ abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @UsesFaults
     @DisplayName(
             "WAY-14 MUST NOT fail a request because the store closed the connections of a client that has been idle for more than a second")

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** ERR: the reports of failures, and the work after them. */
+@ManagerRule
 abstract class ErrorRules extends WaitingRuleGroup {
 
     private static final Duration WAIT = Duration.ofMillis(600);

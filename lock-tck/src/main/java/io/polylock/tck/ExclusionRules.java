@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.opentest4j.AssertionFailedError;
 
 /** EXC: mutual exclusion, as applications use it. */
+@ManagerRule
 abstract class ExclusionRules extends RuleGroup {
 
     private static final Duration LONG_WAIT = Duration.ofMinutes(1);

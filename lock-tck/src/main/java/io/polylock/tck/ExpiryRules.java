@@ -14,6 +14,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** EXP: the TTL of a lock in the store. */
+@BackendRule
 abstract class ExpiryRules extends RuleGroup {
 
     /** The longest time for which a lock may stay taken after the end of its TTL. A TTL rounded up to seconds exceeds it. */

@@ -39,6 +39,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("HND-1 MUST pass a lock from the giver to the heir in one step, with a new TTL")
     void hnd1_passesTheLockOn() throws Exception {
@@ -84,6 +85,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("HND-2 MUST NOT pass on a lock that the giver does not hold")
     void hnd2_passesOnlyWhatTheGiverHolds() {
         LockBackend backend = environment().backend();
@@ -114,6 +116,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("HND-3 MUST answer a repeated hand-over like the first")
     void hnd3_aRepeatedHandoverIsTheSame() {
@@ -130,6 +133,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "INS-1 MUST show who holds a lock, for how much longer and with which fencing token, and no holder when the lock is free")
@@ -169,6 +173,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "INS-2 MUST list every lock that is held from the first page to the last, and no lock that had expired before, in pages of 1 to 1,000")
     void ins2_listsTheLocks() {
@@ -236,6 +241,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("INS-3 MUST take a lock away from its holder when an operator revokes it, and report who held it")
     void ins3_revokes() {
         LockBackend backend = environment().backend();
@@ -276,6 +282,7 @@ abstract class FeatureRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("INS-4 MUST NOT take a lock away from another holder than the one that an operator names")
     void ins4_revokesOnlyTheNamedHolder() {
         LockBackend backend = environment().backend();

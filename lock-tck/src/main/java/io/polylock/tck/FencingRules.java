@@ -58,6 +58,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "FEN-1 MUST give every grant a larger fencing token than all earlier grants of the lock, after a release, after an expiry, and from any client")
     void fen1_tokensIncrease() {
@@ -87,6 +88,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @OnEveryFreeLock
     @DisplayName(
             "FEN-2 MUST keep the fencing token of a lease unchanged for its whole life, even after a successor got a larger one")
@@ -109,6 +111,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "FEN-3 MUST NOT change the fencing token of the holder when an attempt is refused or the lease is renewed")
@@ -126,6 +129,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FEN-4 MUST give fencing tokens in the order of the leases when many clients compete")
     void fen4_tokensFollowTheOrderOfLeases() {
         backendWithFencing();
@@ -156,6 +160,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @BreaksStore
     @DisplayName("FEN-5 MUST give larger fencing tokens even after the store has lost all its data")
@@ -172,6 +177,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "FEN-6 MUST give larger fencing tokens even after the store's clock was set back, so a timestamp alone is not enough")
@@ -191,6 +197,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "FEN-7 MUST give fencing tokens that are positive, below 2^53, and not behind the clock that creates them by more than its skew")
     void fen7_tokensAreInRangeAndFollowTheClock() {
@@ -218,6 +225,7 @@ abstract class FencingRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName("FEN-8 MUST give the heir of a hand-over a larger fencing token than the giver")
     void fen8_anHeirHasALargerToken() {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** HND: hand-over between the waiting calls of one manager. */
+@ManagerRule
 abstract class HandoverRules extends WaitingRuleGroup {
 
     /** The largest number of hand-overs in a series. */

@@ -24,6 +24,7 @@ abstract class InputRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "INP-1 MUST refuse a name that is empty, blank, longer than 255 code points, ill-formed, or has control characters, before any request")
     void inp1_refusesBadNames() {
@@ -47,6 +48,7 @@ abstract class InputRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @OnEveryFreeLock
     @DisplayName(
             "INP-2 MUST take every other name literally, even if the store interprets its characters or ignores differences in length, case, accents or blanks")
@@ -119,6 +121,7 @@ abstract class InputRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "INP-3 MUST refuse a TTL below 10 ms, below 300 ms with renewal, or above 365 days, before any request")
     void inp3_refusesBadTtls() {
@@ -144,6 +147,7 @@ abstract class InputRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "INP-4 MUST refuse a negative wait, a maximum hold that is not positive, and a minimum validity that no grant can have, before any request")
     void inp4_refusesBadWaits() {

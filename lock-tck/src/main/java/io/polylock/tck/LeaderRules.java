@@ -19,6 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** LEA: the election of a leader. */
+@ManagerRule
 abstract class LeaderRules extends WaitingRuleGroup {
 
     private static final Duration PAUSE_AFTER_TERM = Duration.ofSeconds(1);

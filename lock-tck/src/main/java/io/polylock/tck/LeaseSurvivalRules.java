@@ -25,6 +25,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** LOS: the automatic renewal of leases beside other locks and leases. */
+@ManagerRule
 abstract class LeaseSurvivalRules extends WaitingRuleGroup {
 
     LeaseSurvivalRules(Supplier<TckEnvironment> environment) {

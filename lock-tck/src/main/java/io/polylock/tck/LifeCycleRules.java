@@ -30,6 +30,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** LIF: closing managers and backends. */
+@ManagerRule
 abstract class LifeCycleRules extends RuleGroup {
 
     LifeCycleRules(Supplier<TckEnvironment> environment) {

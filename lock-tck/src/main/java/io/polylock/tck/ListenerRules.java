@@ -28,6 +28,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** OBS: the events that a listener receives. */
+@ManagerRule
 abstract class ListenerRules extends WaitingRuleGroup {
 
     ListenerRules(Supplier<TckEnvironment> environment) {

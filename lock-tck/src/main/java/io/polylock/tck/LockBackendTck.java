@@ -42,6 +42,9 @@ import org.junit.jupiter.api.TestClassOrder;
  * <p>A rule is skipped as <em>feature absent</em> if the backend does not declare the feature that the rule is about. It is
  * skipped as <em>not verified</em> if the test harness does not override the method that the rule needs.
  *
+ * <p>Each rule has one of three JUnit tags: {@code backend-rule} if it calls only the backend, {@code manager-rule} if it opens a
+ * manager, and {@code process-rule} if it starts processes. All rules run unless the build selects tags.
+ *
  * <p>A failed rule is never repeated. A rule whose observation came too late to prove anything is repeated, and is <em>not
  * verified</em> after eight such attempts. It fails instead if the system property {@code polylock.tck.failIfLate} is {@code true}.
  *

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** LOS: the automatic renewal of a lease, and the report of its loss. */
+@ManagerRule
 abstract class LossRules extends RuleGroup {
 
     LossRules(Supplier<TckEnvironment> environment) {

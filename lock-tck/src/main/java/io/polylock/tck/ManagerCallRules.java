@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 /**
  * MUL, CAL, MIN, THR and OPS: several locks at once, asynchronous work, the minimum hold, locks of threads, and calls for operators.
  */
+@ManagerRule
 abstract class ManagerCallRules extends WaitingRuleGroup {
 
     ManagerCallRules(Supplier<TckEnvironment> environment) {

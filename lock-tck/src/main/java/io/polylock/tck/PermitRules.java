@@ -26,6 +26,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** PER: locks with several permits. */
+@ManagerRule
 abstract class PermitRules extends WaitingRuleGroup {
 
     PermitRules(Supplier<TckEnvironment> environment) {

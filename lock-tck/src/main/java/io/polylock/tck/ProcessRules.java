@@ -34,6 +34,7 @@ import org.opentest4j.AssertionFailedError;
  * start many JVMs.
  */
 @ResourceLock(value = "io.polylock.tck.processes", target = ResourceLockTarget.CHILDREN)
+@ProcessRule
 abstract class ProcessRules extends RuleGroup {
 
     private static final Duration TTL = TestTime.RENEWED_TTL;

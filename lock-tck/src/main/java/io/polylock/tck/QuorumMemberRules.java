@@ -24,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** QUO: a store as a node of a quorum. */
+@BackendRule
 abstract class QuorumMemberRules extends RuleGroup {
 
     private static final Duration SKEW = Duration.ofSeconds(1);

@@ -106,6 +106,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @OnEveryFreeLock
     @DisplayName(
             "RWL-1 MUST let readers share a lock with each other and never with a writer, and MUST give a contended writer a time only if another writer holds the lock")
@@ -194,6 +195,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("RWL-2 MUST renew a live reader, and end a dead one after its TTL while others continue")
     void rwl2_renewsLiveReadersAndEndsDeadOnes() throws Exception {
         ReadClient other = client();
@@ -215,6 +217,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "RWL-3 MUST NOT shorten the TTL of a reader, and MUST NOT keep a lock for longer than the TTLs of its remaining readers")
     void rwl3_endsWithItsLastReader() {
@@ -253,6 +256,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "RWL-4 MUST remove only the caller from a group, also by a repeated or late release, and MUST show an operator the number of readers and revoke them together")
     void rwl4_removesOnlyTheCaller() {
@@ -314,6 +318,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "RWL-5 MUST grant a waiting writer during a stream of overlapping readers: it holds back new readers until the next exclusive grant, while members still renew")
     void rwl5_grantsAWriterAmongReaders() {
@@ -360,6 +365,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "RWL-6 MUST admit readers again after a writer has given up or died, and MUST let a further reader wait only while a group has 256 live members")
     void rwl6_admitsReadersAgain() throws Exception {
@@ -438,6 +444,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "RWL-7 MUST wake all waiting readers after a writer, and a writer after the last reader: the start and the end of a group signal all waiting clients")
     void rwl7_wakesAllReadersAndThenTheWriter() {
@@ -518,6 +525,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "RWL-8 MUST keep other writers out when a thread goes from the write lock of ThreadLocks to the read lock, and MUST refuse the opposite at once")
     void rwl8_downgradesButDoesNotUpgrade() throws Exception {
@@ -552,6 +560,7 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "RWL-9 MUST give a group one fencing token between those of earlier and later grants, grant the repeated request of a member while readers are held back, and undo a read whose answer was lost")
     void rwl9_ordersTokensAndRepeatsRequests() {

@@ -41,6 +41,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("REL-1 MUST free the lock at once when its owner releases it, and answer HELD")
     void rel1_theOwnerFreesTheLock() {
         LockBackend backend = environment().backend();
@@ -59,6 +60,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("REL-2 MUST NOT free a lock that another owner token holds, and MUST answer OTHER_OWNER")
     void rel2_refusesAForeignToken() {
         LockBackend backend = environment().backend();
@@ -84,6 +86,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "REL-3 MUST answer ABSENT when the lock has no owner: it was never taken, was released before, or has expired")
     void rel3_reportsThatNobodyHoldsTheLock() {
@@ -110,6 +113,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "REL-4 MUST do nothing on a second release of a lease: it sends no request, does not affect a successor, and returns the same result")
     void rel4_aSecondReleaseDoesNothing() throws Exception {
@@ -132,6 +136,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("REL-5 MUST let any thread that has the lease release it")
     void rel5_anyThreadMayRelease() throws Exception {
         String name = environment().newLockName();
@@ -146,6 +151,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "REL-6 MUST also release the lock on an interrupted thread, and keep the interrupt flag of this thread")
     void rel6_anInterruptedThreadReleases() throws Exception {
@@ -165,6 +171,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "REL-7 MUST inform a late holder: release() returns NOT_HELD and does not throw, close() throws once, and a successor keeps the lock")
     void rel7_aLateHolderIsInformed() throws Exception {
@@ -189,6 +196,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "REL-8 MUST distinguish two leases of one manager and thread: the earlier one cannot free the lock of the later one")
     void rel8_everyLeaseHasItsOwnToken() throws Exception {
@@ -207,6 +215,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "REL-9 MUST compare the owner token and free the lock in one step, so that a release never frees the lock of a successor, whenever it arrives")
     void rel9_aReleaseIsOneStep() {
@@ -223,6 +232,7 @@ abstract class ReleaseRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName(
             "REL-10 MUST compare the owner token until the TTL ends, so that another owner cannot release, renew, hand over or acquire a lock that is about to expire")
     void rel10_theOwnerIsComparedUntilTheEnd() {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** REN: renewals of a lock in the store. */
+@BackendRule
 abstract class RenewRules extends RuleGroup {
 
     private static final Duration SHORT = Duration.ofMillis(100);

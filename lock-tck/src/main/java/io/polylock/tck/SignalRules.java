@@ -19,6 +19,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** SIG: release signals and subscriptions. */
+@BackendRule
 abstract class SignalRules extends RuleGroup {
 
     SignalRules(Supplier<TckEnvironment> environment) {

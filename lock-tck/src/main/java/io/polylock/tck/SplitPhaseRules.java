@@ -21,6 +21,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** SPL: requests whose answers are read later. */
+@BackendRule
 abstract class SplitPhaseRules extends RuleGroup {
 
     SplitPhaseRules(Supplier<TckEnvironment> environment) {

@@ -106,6 +106,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-1 MUST report a store that died as unavailable within the time limit of a request, neither as granted nor as contended, and MUST keep the deadline of a wait")
@@ -140,6 +141,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-2 MUST let TTLs continue while a store that keeps its data is down; afterwards a lock whose TTL has not ended still belongs to its owner, and a waiting call gets it after the release")
@@ -168,6 +170,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-3 MUST report a lease as lost after the store restarted without data, and MUST NOT restore it; fencing tokens still increase")
@@ -187,6 +190,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-4 MUST NOT let two owners hold a lock because of requests that were on their way to a store that hung for longer than the TTL")
@@ -229,6 +233,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-5 MUST end an interrupted wait while the store hangs, within the time limit of a request and with no lock held")
@@ -256,6 +261,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName("STO-6 MUST close within a bounded time while the store hangs, and end all waiting calls")
     void sto6_closingIsBounded() throws Exception {
@@ -283,6 +289,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "STO-7 MUST answer as before after the store dropped the scripts or statements that its clients had prepared")
@@ -313,6 +320,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "STO-8 MUST NOT take, change or delete a foreign value in the place of a lock: for every request, it treats the lock as held by another owner or refuses the request")
@@ -365,6 +373,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName("STO-9 MUST grant a lock as usual after the foreign value in its place was removed")
     void sto9_aRemovedForeignValueHasNoEffect() {
@@ -388,6 +397,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "STO-10 MUST NOT report a lock as granted, contended, absent or held by another owner when the store refused the request, and MUST work as soon as the store accepts requests again")
@@ -430,6 +440,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @UsesFaults
     @DisplayName(
             "STO-11 MUST grant a lock that ended early in the store to the next owner with a larger fencing token, and MUST report the loss to the previous holder, whose requests do not affect the successor")
@@ -451,6 +462,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-12 MUST free the locks whose TTL has ended when the store's clock jumps forward, and MUST report the loss to their holders")
@@ -466,6 +478,7 @@ abstract class StoreFaultRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName(
             "STO-13 MUST keep other owners out when the store's clock is set back, and MUST NOT extend the validity of the lease")

@@ -55,6 +55,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "FLT-1 MUST NOT report a failed request as acquired or as contended, and MUST NOT run the protected code after it")
     void flt1_aFailureIsNeverAnAnswer() {
@@ -74,6 +75,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-2 MUST undo an acquire request whose answer was lost, long before its TTL ends")
     void flt2_anUnknownAcquireIsUndone() {
         FaultyBackend backend = environment().faultyBackend();
@@ -90,6 +92,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-3 MUST try again within the wait when an answer was lost")
     void flt3_aWaitContinuesAfterALostAnswer() {
         FaultyBackend backend = environment().faultyBackend();
@@ -104,6 +107,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-4 MUST undo an acquire request even if the request reaches the store after the first undo")
     void flt4_anUndoThatArrivedFirstIsRepeated() {
         FaultyBackend backend = environment().faultyBackend();
@@ -141,6 +145,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-5 MUST NOT change the lock of another owner when it undoes a request")
     void flt5_anUndoChangesNoOtherLock() {
         FaultyBackend backend = environment().faultyBackend();
@@ -158,6 +163,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "FLT-6 MUST return UNKNOWN when a release got no answer, repeat the release in the background, and ask the store again when release() is called again")
     void flt6_anUnknownReleaseIsRepeated() throws Exception {
@@ -190,6 +196,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "FLT-7 MUST report an unreachable store as unavailable, within the time limit of a request, and never as contended")
     void flt7_anUnreachableStoreIsUnavailable() {
@@ -209,6 +216,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-8 MUST hold nothing after an interrupt that arrived while the store granted the lock")
     void flt8_anInterruptDuringTheGrantLeavesNothing() {
         FaultyBackend backend = environment().faultyBackend();
@@ -233,6 +241,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-9 MUST end a wait at once when its thread is interrupted, with no lock held")
     void flt9_anInterruptEndsTheWait() {
         LockBackend other = environment().backend();
@@ -254,6 +263,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName("FLT-10 MUST report an error at once if trying again cannot correct it")
     void flt10_aRefusalIsReportedAtOnce() {
         FaultyBackend backend = environment().faultyBackend();
@@ -271,6 +281,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @DisplayName(
             "FLT-11 MUST keep the deadline of a wait while the store does not answer, and then report that it did not answer")
     void flt11_aWaitEndsInTimeWithoutAnswers() {
@@ -291,6 +302,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @ManagerRule
     @BreaksStore
     @DisplayName("FLT-12 MUST report a lease as lost when the store has lost its data")
     void flt12_aStoreWithoutItsDataIsALoss() throws Exception {
@@ -303,6 +315,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "FLT-13 MUST end every request within its time limit while the store hangs, and never with an answer; a request that it reported as not applied MUST NOT be applied afterwards")
@@ -339,6 +352,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @DisplayName("FLT-14 MUST report every request of a client with a wrong password as refused")
     void flt14_aWrongPasswordIsRefused() {
         LockBackend other = environment().backend();
@@ -366,6 +380,7 @@ abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     @Test
+    @BackendRule
     @BreaksStore
     @DisplayName(
             "FLT-15 MUST keep the time limit of each request while the store hangs, however many requests a client sends at the same time")

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** HON: the validity of a lease, for which its holder may rely on it. */
+@ManagerRule
 abstract class ValidityRules extends RuleGroup {
 
     ValidityRules(Supplier<TckEnvironment> environment) {

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** WAI: the order of waiting calls, their wake-up, and the requests that waiting causes. */
+@ManagerRule
 abstract class WaitRules extends WaitingRuleGroup {
 
     WaitRules(Supplier<TckEnvironment> environment) {

@@ -4,8 +4,10 @@ package io.polylock.tck;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 
-/** Runs all rules on the memory store, which must pass them. */
+/** Runs all rules on the memory store, which must pass them. The tag keeps all kinds of rules in the default build. */
+@Tag("virtual-time")
 class MemoryTckTest extends LockBackendTck {
 
     final SimulatedStore store = new SimulatedStore(this::defect);
