@@ -65,14 +65,14 @@ public record EngineContext(
                 workers.lane("shared", engineSettings.threads().asyncRequests()), sharedTimer);
         Executor completionPool = new CompletionPool(
                 clock, workers, sharedTimer, engineSettings.threads().callbacks());
-        FutureCompleter futureCompleter = new FutureCompleter(completionPool);
-        FutureCompleter blockingWork = new FutureCompleter(asyncRequestPool);
+        FutureCompleter futureCompleter = new FutureCompleter(clock, completionPool);
+        FutureCompleter blockingWork = new FutureCompleter(clock, asyncRequestPool);
         RequestSender sender = RequestSender.nonBlockingIfPossible(backend, blockingWork);
         Executor stepPool = sender.blocks()
                 ? asyncRequestPool
                 : new ReliableExecutor(
                         workers.lane("step", engineSettings.threads().asyncSteps()), sharedTimer);
-        FutureCompleter releasePool = new FutureCompleter(stepPool);
+        FutureCompleter releasePool = new FutureCompleter(clock, stepPool);
         int least = engineSettings.threads().asyncRequests();
         ServerLimiters acquires = new ServerLimiters(
                 backend, stepPool, (server, unassigned) -> Math.max(least, (undoQueue.room(server) - unassigned) / 2));

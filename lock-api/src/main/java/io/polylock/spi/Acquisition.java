@@ -27,7 +27,7 @@ public sealed interface Acquisition {
      * Another owner holds the lock.
      *
      * @param freeIn the remaining TTL of the holder; empty if the store does not report it or the record does not
-     *     expire
+     *     expire. It may be rounded down, also to zero
      */
     record Contended(Optional<Duration> freeIn) implements Acquisition, Vote.Join {
 

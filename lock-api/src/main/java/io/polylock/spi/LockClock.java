@@ -2,11 +2,14 @@
 package io.polylock.spi;
 
 import io.polylock.internal.concurrent.SystemClock;
+import io.polylock.internal.support.DaemonThreads;
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The clocks, timers and threads of a manager. Applications use {@link #system()}, and tests can use
+ * The clocks, timers, threads and random numbers of a manager. Applications use {@link #system()}, and tests can use
  * {@link io.polylock.memory.VirtualClock}, whose time passes only when a test demands it. Only tests should implement
  * this interface, because any version may add methods. Thread-safe.
  */
@@ -35,6 +38,20 @@ public interface LockClock {
      * @param name the first part of the names of their threads
      */
     Workers newWorkers(String name);
+
+    /**
+     * Starts a daemon thread that ends with its task.
+     *
+     * @param name the name of the thread
+     */
+    default void startThread(String name, Runnable task) {
+        DaemonThreads.create(name, task).start();
+    }
+
+    /** Returns the random numbers that spread polls and renewals, for the calling thread. They are not used for owner tokens. */
+    default Random random() {
+        return ThreadLocalRandom.current();
+    }
 
     /** Lets a thread wait for a wake-up or for the end of a time. Only one thread may wait at the same time. */
     interface Pause {

@@ -18,12 +18,14 @@ import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.WaitStep;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.memory.MemoryLockBackend;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockName;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -98,6 +100,39 @@ class WaitQueueTest {
                     assertThat(e.freeIn()).contains(held.remaining());
                 });
         assertThat(engineFixture.backend.acquires).hasSize(1);
+    }
+
+    @Test
+    void aWaiterAsksAgainSoonAfterTheLastMillisecondOfATtl() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofNanos(10_500_000));
+        engineFixture.clock.advance(Duration.ofMillis(10));
+        reportTtlsOfZero();
+        assertThat(engineFixture
+                        .clock
+                        .join(engineFixture.startWaiter(HOUR), Duration.ofMillis(10))
+                        .isHeld())
+                .isTrue();
+    }
+
+    @Test
+    void aStoreThatAlwaysReportsATtlOfZeroIsAskedLessAndLess() {
+        engineFixture.acquireByOtherClient(HOUR);
+        reportTtlsOfZero();
+        startWaiters(1, HOUR);
+        engineFixture.clock.advance(Duration.ofSeconds(10));
+        int requestsAtFirst = engineFixture.backend.acquires.size();
+        engineFixture.clock.advance(Duration.ofSeconds(60));
+        assertThat(requestsAtFirst).isLessThanOrEqualTo(14);
+        assertThat(engineFixture.backend.acquires.size() - requestsAtFirst).isBetween(9, 16);
+    }
+
+    private void reportTtlsOfZero() {
+        engineFixture.backend.onAcquire(step -> {
+            Acquisition answer = step.get();
+            return answer instanceof Acquisition.Contended
+                    ? new Acquisition.Contended(Optional.of(Duration.ZERO))
+                    : answer;
+        });
     }
 
     @Test

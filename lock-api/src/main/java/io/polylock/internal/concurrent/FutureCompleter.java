@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.spi.LockClock;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
 
 /**
@@ -14,10 +15,12 @@ import java.util.concurrent.FutureTask;
  */
 public final class FutureCompleter implements Executor {
 
+    private final LockClock clock;
     private final Executor pool;
-    private final Set<FutureTask<?>> pending = ConcurrentHashMap.newKeySet();
+    private final Set<FutureTask<?>> pending = Collections.synchronizedSet(new LinkedHashSet<>());
 
-    public FutureCompleter(Executor pool) {
+    public FutureCompleter(LockClock clock, Executor pool) {
+        this.clock = clock;
         this.pool = pool;
     }
 
@@ -34,9 +37,9 @@ public final class FutureCompleter implements Executor {
 
     /** Completes the remaining futures. Must be called after the pool has ended. */
     public void close() {
-        ExecutorService threads = DaemonThreads.onDemand("polylock-last-completion");
-        pending.forEach(threads::execute);
-        threads.shutdown();
-        pending.clear();
+        for (FutureTask<?> task : List.copyOf(pending)) {
+            pending.remove(task);
+            clock.startThread("polylock-last-completion", task);
+        }
     }
 }

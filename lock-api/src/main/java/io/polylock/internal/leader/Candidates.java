@@ -5,7 +5,7 @@ import io.polylock.LockAction;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +19,7 @@ public final class Candidates {
     private final LockClock.Workers workers;
     private final Duration closeGrace;
     private final Executor threads;
-    private final Set<Candidate> running = new HashSet<>();
+    private final Set<Candidate> running = new LinkedHashSet<>();
     private boolean closed;
 
     public Candidates(LockClock clock, LockClock.Workers workers, Duration closeGrace) {

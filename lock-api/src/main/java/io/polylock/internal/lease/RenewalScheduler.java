@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,8 +48,7 @@ public final class RenewalScheduler {
     private final SharedTimer sharedTimer;
     private final EngineSettings engineSettings;
     private final LeaseRenewer leaseRenewer;
-    private final long roundingOffset =
-            ThreadLocalRandom.current().nextLong(Duration.ofDays(1).toNanos());
+    private final long roundingOffset;
 
     /**
      * A batch stays here until it is due, even if it is empty, so that short leases in quick succession share one
@@ -94,6 +92,7 @@ public final class RenewalScheduler {
         this.sharedTimer = sharedTimer;
         this.engineSettings = engineSettings;
         this.leaseRenewer = leaseRenewer;
+        this.roundingOffset = clock.random().nextLong(Duration.ofDays(1).toNanos());
     }
 
     /**

@@ -21,7 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -65,7 +64,7 @@ final class PermitSearch {
         }
         List<Integer> permits =
                 IntStream.rangeClosed(1, options.permits()).boxed().collect(Collectors.toCollection(ArrayList::new));
-        Collections.shuffle(permits, ThreadLocalRandom.current());
+        Collections.shuffle(permits, context.clock().random());
         int misses = 0;
         for (int i = 0; i < permits.size() && (misses == 0 || remainingNanos.getAsLong() > 0); i++) {
             Slot slot = Slot.of(name, permits.get(i));

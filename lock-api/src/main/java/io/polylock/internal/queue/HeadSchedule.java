@@ -6,9 +6,9 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.HandoverSeries;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Decides when the first waiter of a queue sends the next acquire request. {@link WaitQueues} guards it.
@@ -48,6 +48,7 @@ final class HeadSchedule {
         CONFIRMED
     }
 
+    private final LockClock clock;
     private final EngineSettings engineSettings;
     private final EngineSettings.Polling polling;
     private final PollInterval pollInterval;
@@ -66,10 +67,11 @@ final class HeadSchedule {
     /** A new subscription signals a free lock, which is meant for another manager during a pause. */
     private boolean ignoresSignals;
 
-    HeadSchedule(EngineSettings engineSettings, Turns turns, long now) {
+    HeadSchedule(EngineSettings engineSettings, Turns turns, LockClock clock) {
+        this.clock = clock;
         this.engineSettings = engineSettings;
         this.polling = engineSettings.polling();
-        this.nextRequest = now;
+        this.nextRequest = clock.nanoTime();
         this.pollInterval = new PollInterval(polling);
         this.turns = turns;
     }
@@ -145,9 +147,8 @@ final class HeadSchedule {
         subscribeIfNeeded();
         holderTtl.ifPresent(ttl -> pollInterval.holderSeen(ttl, requestStart, now));
         long pause = withJitter(hasSignals() ? polling.safety() : pollInterval.next());
-        long ttl = holderTtl.map(Checks::saturatedNanos).orElse(Long.MAX_VALUE);
-        // A TTL of zero says nothing, because the store would have granted the lock.
-        if (ttl > 0 && ttl < pause) {
+        long ttl = pollInterval.nanosUntilExpiry(holderTtl);
+        if (ttl < pause) {
             requestAt(now + Math.min(pause, ttl + AFTER_TTL_NANOS), WokenBy.HOLDER_EXPIRY);
         } else {
             requestAt(now + pause, WokenBy.POLL);
@@ -351,7 +352,7 @@ final class HeadSchedule {
     }
 
     private long withJitter(Duration pause) {
-        double jitter = 1 + (ThreadLocalRandom.current().nextDouble() * 2 - 1) * polling.jitter();
+        double jitter = 1 + (clock.random().nextDouble() * 2 - 1) * polling.jitter();
         return (long) (pause.toNanos() * jitter);
     }
 }

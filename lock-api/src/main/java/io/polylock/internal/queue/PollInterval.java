@@ -4,6 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -22,6 +23,7 @@ final class PollInterval {
     private final EngineSettings.Polling polling;
     private Duration interval;
     private OptionalLong latestExpiry = OptionalLong.empty();
+    private long nanosForZero;
 
     PollInterval(EngineSettings.Polling polling) {
         this.polling = polling;
@@ -48,7 +50,21 @@ final class PollInterval {
         latestExpiry = OptionalLong.of(answeredNanos + ttlNanos);
     }
 
+    /**
+     * Returns the time for which the holder keeps the lock without a renewal. A store that rounds down reports zero in the last
+     * millisecond. The time doubles with each further zero, because another store may round to seconds or always report zero.
+     */
+    long nanosUntilExpiry(Optional<Duration> holderTtl) {
+        long ttl = holderTtl.map(Checks::saturatedNanos).orElse(Long.MAX_VALUE);
+        nanosForZero = ttl > 0
+                ? 0
+                : Math.min(
+                        2 * nanosForZero + ROUNDING_NANOS, 2 * polling.safety().toNanos());
+        return Math.max(ttl, nanosForZero);
+    }
+
     void reset() {
+        nanosForZero = 0;
         interval = polling.first();
         latestExpiry = OptionalLong.empty();
     }

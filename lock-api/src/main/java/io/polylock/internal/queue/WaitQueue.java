@@ -45,11 +45,11 @@ final class WaitQueue {
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
 
-    WaitQueue(long id, EngineSettings engineSettings, Turns turns, long now) {
+    WaitQueue(long id, EngineSettings engineSettings, Turns turns, LockClock clock) {
         this.id = id;
         this.engineSettings = engineSettings;
         this.turns = turns;
-        this.headSchedule = new HeadSchedule(engineSettings, turns, now);
+        this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
     }
 
     long id() {

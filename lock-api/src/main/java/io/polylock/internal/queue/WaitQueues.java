@@ -79,7 +79,7 @@ public final class WaitQueues {
     }
 
     private WaitQueue newQueue(LockName name) {
-        WaitQueue queue = new WaitQueue(++lastQueueId, engineSettings, new Turns(name, silentManagers), now());
+        WaitQueue queue = new WaitQueue(++lastQueueId, engineSettings, new Turns(name, silentManagers), clock);
         markHeldByThisManager(name, queue);
         return queue;
     }
@@ -207,7 +207,7 @@ public final class WaitQueues {
     public void removeEmptyQueues() {
         Map<LockName, WaitQueue> all;
         synchronized (this) {
-            all = Map.copyOf(queues);
+            all = new HashMap<>(queues);
         }
         all.forEach(this::removeIfEmpty);
     }
