@@ -68,7 +68,8 @@ public final class UndoQueue {
 
     /**
      * Starts to undo a hand-over. The token of the next owner is released only after a release of the giver was
-     * answered or its TTL has ended, because until then the hand-over may still arrive.
+     * answered or its TTL has ended, because until then the hand-over may still arrive. It replaces a running undo
+     * of the giver, which does not know the next owner.
      */
     public void addHandover(Slot slot, LockRequest giver, LockRequest nextOwner) {
         start(newEntry(slot, giver, Optional.of(nextOwner), Urgency.TAKEN));
@@ -81,17 +82,23 @@ public final class UndoQueue {
 
     private void start(Entry entry) {
         Optional<Entry> dropped;
+        Optional<Entry> running;
         synchronized (entries) {
-            if (closed || entries.putIfAbsent(entry.request.owner(), entry) != null) {
+            running = Optional.ofNullable(entries.get(entry.request.owner()));
+            if (closed || (running.isPresent() && entry.nextOwner.isEmpty())) {
                 return;
             }
+            running.ifPresent(this::remove);
+            entries.put(entry.request.owner(), entry);
             entriesPerServer.merge(entry.server, 1, Integer::sum);
             dropped = surplus(entry.server);
             dropped.ifPresent(this::remove);
         }
         dropped.ifPresent(this::reportDropped);
         if (!dropped.equals(Optional.of(entry))) {
-            eventPublisher.undo(entry.slot.lockName(), UndoStep.STARTED);
+            if (running.isEmpty()) {
+                eventPublisher.undo(entry.slot.lockName(), UndoStep.STARTED);
+            }
             execute(entry);
         }
     }
