@@ -52,14 +52,12 @@ record AcquireRound(
                 .takeWhile(lock -> lock.options().isExclusive() && waitQueues.isUnused(lock.name()))
                 .map(Lock::name)
                 .toList();
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
-        managerLifecycle.callStarted(runningCall);
+        managerLifecycle.requireOpen();
         ServerLimiters.Places places = context.asyncLane().limiter().tryEnter(possible);
         try {
             return ask(locks.subList(0, places.count() < 2 ? 0 : places.count()), timeLimit);
         } finally {
             places.leave();
-            managerLifecycle.callEnded(runningCall);
         }
     }
 

@@ -257,11 +257,17 @@ public final class Engine {
             throws InterruptedException {
         Checks.notNegative("a wait", wait);
         locks.values().forEach(options -> options.checkTogether(engineSettings));
-        return severalLocks.acquire(
-                locks.entrySet().stream()
-                        .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))
-                        .toList(),
-                wait);
+        List<AcquireRound.Lock> inOrder = locks.entrySet().stream()
+                .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))
+                .toList();
+        // A closing manager waits until the call has released the locks that it has so far.
+        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
+        managerLifecycle.callStarted(runningCall);
+        try {
+            return severalLocks.acquire(inOrder, wait);
+        } finally {
+            managerLifecycle.callEnded(runningCall);
+        }
     }
 
     /** Releases leases in their order. */
@@ -370,7 +376,7 @@ public final class Engine {
         boolean interrupted = false;
         try {
             managerLifecycle.awaitNoLeases(grace);
-            managerLifecycle.awaitNoCalls(answerWithin);
+            managerLifecycle.awaitNoRequests(answerWithin);
         } catch (InterruptedException e) {
             interrupted = true;
         }

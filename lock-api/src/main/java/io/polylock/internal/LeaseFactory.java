@@ -78,8 +78,8 @@ final class LeaseFactory {
             throw ManagerLifecycle.closedException();
         }
         waitQueues.leaseStarted(lease);
+        LeaseHandle handle = LeaseHandle.of(lease);
         try {
-            LeaseHandle handle = LeaseHandle.of(lease);
             // For a permit, this selects the call and starts the next wait for the slot.
             OptionalLong callStart = attemptContext.recipient().claim();
             // Published before the timers start, so that listeners do not get the event about a loss first.
@@ -96,8 +96,7 @@ final class LeaseFactory {
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
-            releaseOrUndo(slot, request); // on this thread, because no other may be available
-            releaser.leaseEnded(lease);
+            handle.releaseUnused(); // on this thread, because no other may be available
             throw noTimer;
         }
     }

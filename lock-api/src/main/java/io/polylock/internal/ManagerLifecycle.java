@@ -5,7 +5,7 @@ import io.polylock.internal.common.Checks;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -23,8 +23,8 @@ final class ManagerLifecycle {
 
     private final LockClock clock;
     private final LockClock.Pause closerPause;
-    private final Set<ActiveLease> leases = new HashSet<>();
-    private final Set<RunningCall> calls = new HashSet<>();
+    private final Set<ActiveLease> leases = new LinkedHashSet<>();
+    private final Set<RunningCall> calls = new LinkedHashSet<>();
     private boolean closing;
 
     /** A call that acquires a lock. Compared by identity. */
@@ -93,8 +93,9 @@ final class ManagerLifecycle {
         await(() -> leases.stream().allMatch(ActiveLease::isAbandoned), longest);
     }
 
-    void awaitNoCalls(Duration longest) throws InterruptedException {
-        await(calls::isEmpty, longest);
+    /** Waits for the running calls and releases. A release may be a hand-over, whose grant needs another release. */
+    void awaitNoRequests(Duration longest) throws InterruptedException {
+        await(() -> calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded), longest);
     }
 
     private void await(BooleanSupplier condition, Duration longest) throws InterruptedException {

@@ -47,7 +47,6 @@ public final class ActiveLease {
 
     private final long id = LAST_ID.incrementAndGet();
     private final Slot slot;
-    private final LockRequest request;
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
     private final Releaser releaser;
@@ -55,6 +54,7 @@ public final class ActiveLease {
     private final LeaseState leaseState;
     private final RequestPermit requestPermit;
     private final LeaseServices services;
+    private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
     private volatile boolean extensionSent;
@@ -95,6 +95,11 @@ public final class ActiveLease {
                         || holdingThread.filter(thread -> !thread.isAlive()).isPresent());
     }
 
+    /** Returns whether the holder has ended the lease, so that a release follows or has followed. */
+    public boolean isEnded() {
+        return leaseState.phase() == Phase.ENDED;
+    }
+
     /** Identifies the lease in events. */
     public long id() {
         return id;
@@ -109,6 +114,7 @@ public final class ActiveLease {
         eventPublisher = EventPublisher.NONE;
     }
 
+    /** The request that was granted, with the longest TTL that the store may have got since. An undo lasts for that TTL. */
     public LockRequest request() {
         return request;
     }
@@ -168,8 +174,12 @@ public final class ActiveLease {
                 () -> services.sharedTimer().after(Duration.ofNanos(leaseState.remainingNanos()), this::checkExpiry));
     }
 
-    private void checkExpiry() {
+    void loseIfExpired() {
         report(leaseState.loseIfExpired());
+    }
+
+    private void checkExpiry() {
+        loseIfExpired();
         scheduleExpiry();
     }
 
@@ -181,8 +191,10 @@ public final class ActiveLease {
         leaseState.renewalSent();
     }
 
-    void extensionSent() {
+    /** Must be called with the {@link RequestPermit}. */
+    void extensionSent(LockRequest extension) {
         extensionSent = true;
+        request = extension.ttl().compareTo(request.ttl()) > 0 ? extension : request;
     }
 
     /** Continues with other options after the store has renewed the lock for their TTL. */
@@ -248,7 +260,7 @@ public final class ActiveLease {
     }
 
     void end() {
-        report(leaseState.loseIfExpired());
+        loseIfExpired();
         leaseState.end();
     }
 

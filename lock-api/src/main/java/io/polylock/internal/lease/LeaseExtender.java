@@ -58,7 +58,7 @@ public record LeaseExtender(
         try {
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit(lease));
             Validity validity = Validity.startingNow(leaseServices.clock(), request.ttl(), engineSettings);
-            lease.extensionSent();
+            lease.extensionSent(request);
             Ownership found = lease.slot().renew(backend, request);
             if (found == Ownership.HELD) {
                 lease.extended(options, validity);

@@ -116,6 +116,7 @@ public final class LeaseHandle implements Lease {
      */
     public void requireHeld() {
         if (!isHeld()) {
+            lease.loseIfExpired(); // The timer may not have found the cause yet.
             throw new LeaseLostException(lockName(), lossCause().orElse(LossCause.EXPIRED));
         }
     }
