@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncQuorumMember;
+import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Fencing;
@@ -49,7 +50,7 @@ public final class MemoryLockBackend implements LockBackend {
     private final Features features = new Features();
     private final ReadLeases readers = new Readers();
     private final SplitPhase splitPhase = new MemorySplitPhase(this, features, features);
-    private final AsyncQuorumMember asyncMember = new AsyncMember();
+    private final Async async = new Async();
     private volatile boolean closed;
 
     private MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
@@ -93,7 +94,7 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return BackendFeature.find(List.of(features, readers, splitPhase, asyncMember), type);
+        return BackendFeature.find(List.of(features, readers, splitPhase, async), type);
     }
 
     @Override
@@ -186,11 +187,16 @@ public final class MemoryLockBackend implements LockBackend {
     }
 
     /** Returns stages that are complete, because the store does not wait. */
-    private final class AsyncMember implements AsyncQuorumMember {
+    private final class Async implements AsyncRequests, AsyncQuorumMember {
 
         @Override
         public LockBackend backend() {
             return MemoryLockBackend.this;
+        }
+
+        @Override
+        public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
+            return Futures.of(() -> backend().tryAcquire(request));
         }
 
         @Override
