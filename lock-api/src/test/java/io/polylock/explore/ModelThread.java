@@ -105,7 +105,7 @@ final class ModelThread {
         if (!started) {
             started = true;
             worker = workerThreads.take();
-            WorkerThreads.run(worker, body);
+            WorkerThreads.run(worker, body, this::interrupt);
         } else {
             mayRun = true;
             LockSupport.unpark(worker.thread());

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * One run of a scenario, in which one {@link ModelThread} runs at a time. At each switch point, the running thread asks the
- * {@link ScheduleSearch} which thread continues, and lets that thread run. Time stands still until the search chooses to let it pass;
+ * {@link Search} which thread continues, and lets that thread run. Time stands still until the search chooses to let it pass;
  * it then jumps to the next timed event. While the scenario is being arranged and while an invariant is checked, switch points do
  * nothing.
  */
@@ -36,10 +36,9 @@ final class Schedule {
     }
 
     private static final String TIME_PASSES = "time passes";
-    private static final int MAX_STEPS = 2_000;
     private static final List<Choice> CONTINUE = List.of(Choice.normal("continues"));
 
-    private final ScheduleSearch search;
+    private final Search search;
     private final Bounds bounds;
     private final int pruneAfter;
     private final WorkerThreads workerThreads;
@@ -99,7 +98,7 @@ final class Schedule {
      *
      * @param pruneAfter the number of steps after which the schedule ends, because a shorter violation is known
      */
-    Schedule(ScheduleSearch search, Bounds bounds, int pruneAfter, WorkerThreads workerThreads) {
+    Schedule(Search search, Bounds bounds, int pruneAfter, WorkerThreads workerThreads) {
         this.search = search;
         this.bounds = bounds;
         this.pruneAfter = pruneAfter;
@@ -151,6 +150,20 @@ final class Schedule {
 
     int pendingEvents() {
         return events.size();
+    }
+
+    int threads() {
+        return alive.size();
+    }
+
+    /** Runs work whose switch points do nothing, because it reaches them inside a monitor. It must not wait. */
+    <T> T inOneStep(Supplier<T> work) {
+        exploring = false;
+        try {
+            return work.get();
+        } finally {
+            exploring = true;
+        }
     }
 
     /** Records that the current step reads or writes this state of an {@link AccessSet}. */
@@ -340,7 +353,7 @@ final class Schedule {
                 return null;
             }
             int chosen = branching ? search.choose(options) : 0;
-            if (chosen == ScheduleSearch.PRUNED) {
+            if (chosen == Search.PRUNED) {
                 end = End.PRUNED;
                 return null;
             }
@@ -375,8 +388,8 @@ final class Schedule {
         if (!message.isEmpty()) {
             fail(message);
         }
-        if (steps.get() > MAX_STEPS) {
-            fail("the schedule has more than " + MAX_STEPS + " steps");
+        if (steps.get() > search.maxSteps()) {
+            fail("the schedule has more than " + search.maxSteps() + " steps");
         }
         if (branching) {
             search.stepDone(accessed);

@@ -57,6 +57,14 @@ final class ScheduleClock implements LockClock {
         return new ScheduledWorkers();
     }
 
+    @Override
+    public void startThread(String name, Runnable task) {
+        schedule.start(owner + " " + name, () -> {
+            schedule.access(state);
+            task.run();
+        });
+    }
+
     /** Lets another thread continue although the calling thread does not have to wait. */
     private void switchPoint() {
         schedule.switchPoint(Schedule.SwitchPoint.COMPUTING);
@@ -166,6 +174,9 @@ final class ScheduleClock implements LockClock {
 
         @Override
         public Executor lane(String name, int threads) {
+            if (closed) {
+                throw new RejectedExecutionException(owner + " is closed");
+            }
             LaneExecutor lane = new LaneExecutor(owner + " " + name, threads);
             lanes.add(lane);
             return lane;

@@ -12,10 +12,9 @@ import java.util.Map;
  * sleep set has the steps that were explored already and that are independent of all steps since then: taking one of them now
  * would only repeat an explored schedule in another order.
  */
-final class ScheduleSearch {
+final class ScheduleSearch implements Search {
 
-    /** The answer of {@link #choose} if every option is in the sleep set. */
-    static final int PRUNED = -1;
+    private static final int MAX_STEPS = 2_000;
 
     private final boolean skipsEquivalent;
     private final List<Node> nodes = new ArrayList<>();
@@ -73,8 +72,14 @@ final class ScheduleSearch {
         return search;
     }
 
-    /** Returns the index of the option to take next, or {@link #PRUNED}. */
-    int choose(List<String> options) {
+    @Override
+    public int maxSteps() {
+        return MAX_STEPS;
+    }
+
+    /** Prunes the schedule if every option is in the sleep set. */
+    @Override
+    public int choose(List<String> options) {
         if (options.size() == 1) {
             lastNode = null;
             return sleepSet.containsKey(options.get(0)) ? PRUNED : 0;
@@ -108,8 +113,8 @@ final class ScheduleSearch {
         return node.chosen;
     }
 
-    /** Must be called after the chosen step, with the {@link AccessSet} of this step. */
-    void stepDone(long accessed) {
+    @Override
+    public void stepDone(long accessed) {
         if (lastNode != null && !lastNode.options.isEmpty()) {
             lastNode.accesses[lastNode.chosen] = accessed;
         }
@@ -132,7 +137,8 @@ final class ScheduleSearch {
     }
 
     /** The choices of the current schedule so far, for {@link #replaying}. */
-    List<Integer> choices() {
+    @Override
+    public List<Integer> choices() {
         return nodes.subList(0, Math.min(depth, nodes.size())).stream()
                 .map(node -> node.chosen)
                 .toList();

@@ -20,10 +20,21 @@ final class WorkerThreads {
         private final WorkerThreads workerThreads;
         private final Thread thread;
         private volatile Runnable next;
+        private Runnable onInterrupt = () -> {};
 
         private Worker(WorkerThreads workerThreads, String name) {
             this.workerThreads = workerThreads;
-            this.thread = new Thread(this::work, name);
+            this.thread = new Thread(this::work, name) {
+                /** Tells the schedule about an interrupt by another thread, so that it ends a wait. */
+                @Override
+                public void interrupt() {
+                    if (equals(currentThread())) {
+                        super.interrupt();
+                    } else {
+                        onInterrupt.run();
+                    }
+                }
+            };
             thread.setDaemon(true);
         }
 
@@ -60,7 +71,8 @@ final class WorkerThreads {
         return worker;
     }
 
-    static void run(Worker worker, Runnable work) {
+    static void run(Worker worker, Runnable work, Runnable onInterrupt) {
+        worker.onInterrupt = onInterrupt;
         worker.next = work;
         LockSupport.unpark(worker.thread);
     }

@@ -147,34 +147,12 @@ class AcquireAllTest {
     }
 
     @Test
-    void anInterruptReleasesTheLocksThatWereAcquired() {
-        acquireByOtherClient("c", HOUR);
-        var call = engineFixture.startInterruptible(() -> acquireAll(NAMES, HOUR));
-        engineFixture.clock.advance(Duration.ofSeconds(1));
-        assertThat(held()).containsExactly("a", "b");
-        call.interrupt();
-        engineFixture.clock.advance(Duration.ZERO);
-        assertThatThrownBy(call.result()::join).hasCauseInstanceOf(InterruptedException.class);
-        assertThat(held()).isEmpty();
-    }
-
-    @Test
     void aLeaseThatIsLostDuringTheWaitFailsTheCall() throws Exception {
         acquireByOtherClient("c", EngineFixture.TTL.multipliedBy(2));
         assertThat(engineFixture.failureOf(
                         () -> engineFixture.manager.acquireAll(NAMES, HOUR, lock -> lock.withoutRenewal())))
                 .isInstanceOfSatisfying(
                         LeaseLostException.class, e -> assertThat(e.lockName()).isIn("a", "b"));
-        assertThat(held()).isEmpty();
-    }
-
-    @Test
-    void closingTheManagerReleasesTheLocksThatWereAcquired() {
-        acquireByOtherClient("c", HOUR);
-        var call = engineFixture.clock.fork(() -> acquireAll(NAMES, HOUR));
-        engineFixture.clock.advance(Duration.ofSeconds(1));
-        engineFixture.close();
-        assertThatThrownBy(call::join).hasCauseInstanceOf(IllegalStateException.class);
         assertThat(held()).isEmpty();
     }
 

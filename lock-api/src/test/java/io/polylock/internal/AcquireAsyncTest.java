@@ -260,21 +260,6 @@ class AcquireAsyncTest {
     }
 
     @Test
-    void aLockThatIsGrantedAfterACancelIsReleased() {
-        engineFixture.backend.onAcquire(step -> {
-            var answer = step.get();
-            engineFixture.blockFor(Duration.ofMillis(5));
-            return answer;
-        });
-        CompletableFuture<Lease> future = engineFixture.lock.acquireAsync(HOUR);
-        engineFixture.clock.advance(Duration.ofMillis(1));
-        assertThat(engineFixture.holder()).isPresent();
-        assertThat(future.cancel(false)).isTrue();
-        engineFixture.clock.advance(Duration.ofMillis(5));
-        assertThat(engineFixture.holder()).isEmpty();
-    }
-
-    @Test
     void aLockThatIsHandedOverToACompletedFutureGoesToTheNextWaiter() throws Exception {
         Lease first = engineFixture.acquire();
         CompletableFuture<Lease> future = async(HOUR);

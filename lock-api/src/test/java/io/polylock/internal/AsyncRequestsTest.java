@@ -16,7 +16,6 @@ import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -314,19 +313,5 @@ class AsyncRequestsTest {
         clock.advance(EngineFixture.TIMEOUT.multipliedBy(3));
         assertThat(releases).allSatisfy(release -> assertThat(release).isCompletedWithValue(ReleaseOutcome.UNKNOWN));
         clock.advance(MINUTE);
-    }
-
-    @Test
-    void anInterruptedAcquireAllReleasesWhatItsRoundHasGot() {
-        var call = fixture.startInterruptible(() -> manager.acquireAll(names(5), MINUTE));
-        clock.advance(Duration.ZERO);
-        call.interrupt();
-        clock.advance(ROUND_TRIP.multipliedBy(2));
-        assertThat(call.result())
-                .failsWithin(Duration.ZERO)
-                .withThrowableOfType(ExecutionException.class)
-                .withCauseInstanceOf(InterruptedException.class);
-        assertThat(store.acquires).hasSize(5);
-        assertThat(held(names(5))).isEmpty();
     }
 }

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal;
 
+import io.polylock.LockManager;
+import io.polylock.internal.lease.ActiveLease;
+import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lease.UndoQueue;
+import io.polylock.internal.queue.WaitQueues;
+import io.polylock.spi.OwnerToken;
 import java.lang.reflect.Field;
 import java.util.Map;
 
@@ -10,13 +15,39 @@ public final class EngineInternals {
 
     private static final Field CONTEXT = field(Engine.class, "engineContext");
     private static final Field UNDOS = field(UndoQueue.class, "entries");
+    private static final Field QUEUES = field(Engine.class, "waitQueues");
+    private static final Field ENGINE = field(LockManager.class, "engine");
+    private static final Field LEASE = field(LeaseHandle.class, "lease");
 
     private EngineInternals() {}
 
     /** Returns the number of undos that have not ended. */
     public static int outstandingUndos(Engine engine) {
+        return ((Map<?, ?>) read(UNDOS, context(engine).undoQueue())).size();
+    }
+
+    public static int queues(LockManager manager) {
+        return ((WaitQueues) read(QUEUES, read(ENGINE, manager))).size();
+    }
+
+    /** Returns the number of tasks of the shared timer, without those of batches of renewals, which stay until they are due. */
+    public static int timerTasks(LockManager manager) {
+        EngineContext context = context((Engine) read(ENGINE, manager));
+        return context.leaseServices().sharedTimer().size()
+                - context.renewalScheduler().size();
+    }
+
+    public static OwnerToken ownerOf(LeaseHandle lease) {
+        return ((ActiveLease) read(LEASE, lease)).request().owner();
+    }
+
+    private static EngineContext context(Engine engine) {
+        return (EngineContext) read(CONTEXT, engine);
+    }
+
+    private static Object read(Field field, Object owner) {
         try {
-            return ((Map<?, ?>) UNDOS.get(((EngineContext) CONTEXT.get(engine)).undoQueue())).size();
+            return field.get(owner);
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(e);
         }

@@ -14,7 +14,6 @@ import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.WaitStep;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.memory.MemoryStore.Network;
-import io.polylock.spi.Acquisition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -116,23 +115,6 @@ class HandOverTest {
         assertThat(engineFixture.backend.handOvers).hasSize(2);
     }
 
-    @Test
-    void theLockIsReleasedIfTheOnlyWaiterIsInterruptedDuringTheHandOver() throws Exception {
-        Lease lease = engineFixture.acquire();
-        var waiter = engineFixture.startInterruptible(() -> engineFixture.lock.acquire(MINUTE));
-        engineFixture.clock.advance(Duration.ZERO);
-        engineFixture.backend.onHandOver(step -> {
-            var answer = step.get();
-            waiter.interrupt();
-            engineFixture.blockFor(Duration.ofMillis(1));
-            return answer;
-        });
-        release(lease);
-        engineFixture.clock.advance(Duration.ofMillis(1));
-        assertThat(waiter.result()).isCompletedExceptionally();
-        assertThat(engineFixture.holder()).isEmpty();
-    }
-
     @ParameterizedTest
     @EnumSource(names = {"LOSES_REQUESTS", "LOSES_REPLIES"})
     void aHandOverWithUnknownOutcomeIsUndoneAndTheWaiterAcquiresTheLock(Network fault) throws Exception {
@@ -178,25 +160,6 @@ class HandOverTest {
         assertThat(engineFixture.backend.releases)
                 .filteredOn(call -> call.request().owner().equals(heir))
                 .hasSize(2);
-    }
-
-    @Test
-    void theHandOverIsUndoneEvenIfTheTtlOfTheGiverHasEnded() throws Exception {
-        Lease lease = engineFixture.acquire(engineFixture.lock.withoutRenewal().withTtl(Duration.ofSeconds(1)));
-        CompletableFuture<Lease> waiter = engineFixture.clock.fork(
-                () -> engineFixture.lock.withTtl(Duration.ofHours(1)).acquire(Duration.ofSeconds(2)));
-        engineFixture.clock.advance(Duration.ZERO);
-        engineFixture.backend.onHandOver(step -> {
-            assertThat(step.get()).isInstanceOf(Acquisition.Granted.class);
-            throw ScriptedBackend.noAnswer();
-        });
-        loseReleases();
-        release(lease);
-        engineFixture.clock.advance(Duration.ofSeconds(20));
-        engineFixture.backend.onRelease(Supplier::get);
-        engineFixture.clock.advance(Duration.ofSeconds(10));
-        assertThat(waiter).isCompletedExceptionally();
-        assertThat(engineFixture.holder()).isEmpty();
     }
 
     @Test

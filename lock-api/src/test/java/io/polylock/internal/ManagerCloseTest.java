@@ -151,20 +151,6 @@ class ManagerCloseTest {
     }
 
     @Test
-    void aLockThatIsGrantedDuringClosingIsReleased() throws Exception {
-        engineFixture.backend.onAcquire(step -> {
-            var granted = step.get();
-            engineFixture.blockFor(Duration.ofSeconds(1));
-            return granted;
-        });
-        var waiter = engineFixture.clock.fork(() -> engineFixture.lock.acquire(Duration.ofHours(1)));
-        engineFixture.clock.advance(Duration.ZERO);
-        engineFixture.clock.join(startClosing(), EngineFixture.TTL);
-        assertThatThrownBy(waiter::join).hasCauseInstanceOf(IllegalStateException.class);
-        assertThat(engineFixture.holder()).isEmpty();
-    }
-
-    @Test
     void closingWaitsAtMostOneTimeLimitForAPendingRequest() throws Exception {
         engineFixture.backend.onAcquire(step -> {
             engineFixture.blockFor(Duration.ofHours(1));
