@@ -249,7 +249,7 @@ class ManagerCloseTest {
     private static void waitUntil(BooleanSupplier done) {
         long start = System.nanoTime();
         while (!done.getAsBoolean()
-                && System.nanoTime() - start < Duration.ofSeconds(30).toNanos()) {
+                && System.nanoTime() - start < Duration.ofSeconds(10).toNanos()) {
             LockSupport.parkNanos(1_000_000);
         }
     }

@@ -230,6 +230,7 @@ class RedisLockBackendIT {
         assertRestOf(Duration.ofDays(365), ttlOf("lock:long"));
 
         token(backend.tryAcquire(fresh("short", Duration.ofMillis(10))));
+        assertThat(redis.pttl("lock:short")).isLessThanOrEqualTo(10);
         until(ANSWER_WITHIN, () -> backend.tryAcquire(fresh("short")) instanceof Acquisition.Granted);
     }
 
