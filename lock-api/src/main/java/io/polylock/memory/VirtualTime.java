@@ -123,8 +123,10 @@ final class VirtualTime {
         lock.lock();
         try {
             long remaining = TimeUnit.SECONDS.toNanos(1);
+            // It waits in steps, so that a stall of the whole JVM uses up only one of them.
+            long step = remaining / 20;
             while (running > caller && remaining > 0) {
-                remaining = runningChanged.awaitNanos(remaining);
+                remaining -= step - Math.max(0, runningChanged.awaitNanos(step));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
