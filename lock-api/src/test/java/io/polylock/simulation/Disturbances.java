@@ -22,6 +22,10 @@ final class Disturbances {
         return all.isEmpty();
     }
 
+    boolean haveAffected(String manager) {
+        return all.stream().anyMatch(one -> one.manager.equals(manager));
+    }
+
     /** The end of the last fault between a manager and one of some servers, which may be in the future. */
     long lastEnd(String manager, List<String> servers) {
         return all.stream()

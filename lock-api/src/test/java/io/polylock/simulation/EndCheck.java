@@ -47,7 +47,7 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         }
     }
 
-    /** A closed manager leaves held leases, minimum holds and undos to their TTL. */
+    /** A closed manager leaves held leases, minimum holds, undos, and the releases that a fault has delayed to their TTL. */
     private boolean isLeftByClose(Grant grant) {
         Client client = clients.stream()
                 .filter(one -> one.name.equals(grant.manager))
@@ -57,7 +57,7 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         boolean hadMinHold =
                 world.setup.terms().stream().anyMatch(terms -> !terms.minHold().isZero());
         return client.isClosing()
-                && (wasHeld || hadMinHold || grant.hadFault || client.disturbedUntil(List.of()) > Long.MIN_VALUE);
+                && (wasHeld || hadMinHold || grant.hadFault || world.disturbances.haveAffected(client.name));
     }
 
     private void require(boolean condition, String violation) {

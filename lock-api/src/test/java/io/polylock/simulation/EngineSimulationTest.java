@@ -42,7 +42,8 @@ class EngineSimulationTest {
     void noSeedViolatesSafetyOrProgressOrLeavesAnything() {
         Optional<Long> selected = Optional.ofNullable(Long.getLong("polylock.simulation.seed"));
         selected.ifPresent(seed -> Simulation.run(seed).trace().all().forEach(System.out::println));
-        LongStream seeds = selected.map(LongStream::of).orElseGet(() -> LongStream.range(0, SEEDS));
+        LongStream seeds = selected.map(LongStream::of)
+                .orElseGet(() -> LongStream.range(0, SEEDS).parallel());
         firstViolation(seeds, UnaryOperator.identity()).ifPresent(violation -> {
             throw new AssertionError(
                     violation + "\n-Dpolylock.simulation.seed repeats this seed, with its whole trace");
