@@ -79,9 +79,10 @@ final class LeaseFactory {
         }
         waitQueues.leaseStarted(lease);
         LeaseHandle handle = LeaseHandle.of(lease);
+        OptionalLong callStart = OptionalLong.empty();
         try {
             // For a permit, this selects the call and starts the next wait for the slot.
-            OptionalLong callStart = attemptContext.recipient().claim();
+            callStart = attemptContext.recipient().claim();
             // Published before the timers start, so that listeners do not get the event about a loss first.
             if (callStart.isPresent()) {
                 long waitedNanos = clock.nanoTime() - callStart.getAsLong();
@@ -96,6 +97,9 @@ final class LeaseFactory {
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
+            if (callStart.isEmpty()) {
+                lease.hideFromListeners();
+            }
             handle.releaseUnused(); // on this thread, because no other may be available
             throw noTimer;
         }

@@ -160,6 +160,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
         if (!(result instanceof AttemptResult.Acquired acquired)) {
             waitQueues.cancelHandover(nextWaiter);
         } else if (!waitQueues.completeHandover(nextWaiter, acquired.lease())) {
+            acquired.lease().end();
             // Runs on another thread, because the releasing thread must not wait for a second request.
             requestPool.execute(acquired.lease()::releaseUnused);
         }

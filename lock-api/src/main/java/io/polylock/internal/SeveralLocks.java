@@ -129,6 +129,7 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
             if (answered && now() - startNanos < longest.toNanos()) {
                 answered = lease.releaseUnused() != ReleaseOutcome.UNKNOWN;
             } else {
+                lease.end();
                 context.asyncRequestPool().execute(lease::releaseUnused);
             }
         }
