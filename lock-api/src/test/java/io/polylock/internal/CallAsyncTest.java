@@ -7,7 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
+import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
+import io.polylock.memory.MemoryLockBackend;
+import io.polylock.memory.MemoryStore;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
 import java.time.Duration;
@@ -16,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -257,6 +262,36 @@ class CallAsyncTest {
         work.complete("done");
         engineFixture.close();
         assertThat(result).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("done");
+    }
+
+    @Test
+    void thousandsOfCancellationsAtRandomMomentsLeaveNoLockBehind() throws Exception {
+        MemoryStore store = MemoryStore.on(LockClock.system());
+        int locks = 8;
+        try (LockManager manager = LockManager.of(MemoryLockBackend.of(store));
+                LockManager other = LockManager.of(MemoryLockBackend.of(store))) {
+            for (int i = 0; i < 3_000; i++) {
+                CompletableFuture<String> result = manager.lock("lock " + i % locks)
+                        .callAsync(HOUR, lease -> new CompletableFuture<String>()
+                                .completeOnTimeout("done", randomNanos(), TimeUnit.NANOSECONDS));
+                spinFor(randomNanos());
+                result.cancel(true);
+            }
+            for (int i = 0; i < locks; i++) {
+                other.lock("lock " + i).acquire(Duration.ofSeconds(10)).close();
+            }
+        }
+    }
+
+    private static long randomNanos() {
+        return ThreadLocalRandom.current().nextLong(200_000);
+    }
+
+    private static void spinFor(long nanos) {
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < nanos) {
+            Thread.onSpinWait();
+        }
     }
 
     @Test

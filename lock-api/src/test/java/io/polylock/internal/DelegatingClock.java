@@ -3,6 +3,7 @@ package io.polylock.internal;
 
 import io.polylock.spi.LockClock;
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.Executor;
 
 /** A clock that passes all calls on to another clock. Tests override the methods that they want to change. */
@@ -32,6 +33,16 @@ public class DelegatingClock implements LockClock {
     @Override
     public Workers newWorkers(String name) {
         return delegate.newWorkers(name);
+    }
+
+    @Override
+    public void startThread(String name, Runnable task) {
+        delegate.startThread(name, task);
+    }
+
+    @Override
+    public Random random() {
+        return delegate.random();
     }
 
     /** The timer and the threads of another clock. */

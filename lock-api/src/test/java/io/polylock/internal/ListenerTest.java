@@ -118,7 +118,7 @@ class ListenerTest {
         assertThat(interrupted).isNotDone();
         long start = System.nanoTime();
         locks.close();
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(25));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
         assertThat(interrupted.get(10, TimeUnit.SECONDS)).isTrue();
     }
 

@@ -54,10 +54,9 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
                 .findAny()
                 .orElseThrow();
         boolean wasHeld = grant.lease.flatMap(LeaseHandle::lossCause).isPresent();
-        boolean hadMinHold =
-                world.setup.terms().stream().anyMatch(terms -> !terms.minHold().isZero());
+
         return client.isClosing()
-                && (wasHeld || hadMinHold || grant.hadFault || world.disturbances.haveAffected(client.name));
+                && (wasHeld || grant.hadMinHold || grant.hadFault || world.disturbances.haveAffected(client.name));
     }
 
     private void require(boolean condition, String violation) {

@@ -40,6 +40,8 @@ final class Grant {
     /** Whether the manager got a confirmation of a renewal after the validity of the lease. */
     boolean renewedAfterLoss;
 
+    boolean hadMinHold;
+
     Optional<LeaseHandle> lease = Optional.empty();
 
     Grant(String id, String manager, String slot, LockMode mode) {

@@ -36,7 +36,12 @@ final class Holding {
         grant.lease = Optional.of(this.lease);
         // The TTL of the first request ends with such a minimum hold, so the manager sends no release.
         grant.leftToTtl = call.terms.minHold().compareTo(call.terms.ttl()) > 0;
-        terms.add(call.terms);
+        addTerms(call.terms);
+    }
+
+    private void addTerms(LockOptions more) {
+        terms.add(more);
+        grant.hadMinHold |= !more.minHold().isZero();
     }
 
     /** Works for some time, which may be longer than the TTL, and may extend the lease meanwhile. */
@@ -56,7 +61,7 @@ final class Holding {
     }
 
     private void extend(LockOptions newTerms) {
-        terms.add(newTerms);
+        addTerms(newTerms);
         try {
             call.client.lock(lease.lockName(), newTerms).extend(lease);
             grant.leftToTtl = false;

@@ -40,11 +40,6 @@ final class ManagerClock extends DelegatingClock {
     }
 
     @Override
-    public void startThread(String name, Runnable task) {
-        delegate.startThread(name, task);
-    }
-
-    @Override
     public Pause newPause() {
         Pause pause = delegate.newPause();
         return new Pause() {

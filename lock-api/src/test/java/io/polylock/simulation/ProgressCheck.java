@@ -97,8 +97,9 @@ final class ProgressCheck {
                                 .isPresent());
     }
 
+    /** A queue remembers a failure until its next poll. */
     private boolean isDisturbed(Call call) {
-        return call.client.disturbedUntil(slotsOf(call)) > Long.MIN_VALUE;
+        return call.client.disturbedUntil(slotsOf(call)) >= call.start - LONGEST_POLL;
     }
 
     /** Only the manager's own threads can delay a call beyond its deadline and the requests that it must still send. */
@@ -162,6 +163,16 @@ final class ProgressCheck {
         return calls.stream()
                 .filter(other -> other.client == call.client && other.end >= start)
                 .filter(other -> !Collections.disjoint(other.locks, call.locks));
+    }
+
+    /** Closes a manager during its calls. After the grace and one time limit, its threads and its listener have a second each. */
+    void close(Client client) {
+        long took = client.close();
+        Duration longest =
+                world.setup.closeGrace().plus(world.setup.answerWithin()).plusMillis(2_250);
+        if (took > longest.toNanos() + SLACK && client.disturbedUntil(List.of()) < world.now() - took) {
+            world.fail("", world.now(), "progress: " + client.name + " closes only after " + World.millis(took));
+        }
     }
 
     void afterStep() {

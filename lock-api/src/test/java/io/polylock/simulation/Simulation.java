@@ -62,7 +62,7 @@ final class Simulation {
                 threads.add(world.start(name, new Caller(world, client, name, safety, progress)));
             }
             if (world.dice.oneIn(6)) {
-                client.disrupt(client.name + " closer", callsEnded, client::close);
+                client.disrupt(client.name + " closer", callsEnded, () -> progress.close(client));
             }
         }
         threads.forEach(world::await);

@@ -590,7 +590,7 @@ class RedisLockBackendIT {
 
         assertThat(node().confirm(fresh(NAME), memory, token + 1, skew)).isEqualTo(new Vote.Refused(Reason.NOT_OWNER));
         assertThat(node().confirm(request, memory, token - 1, skew)).isEqualTo(new Vote.Refused(Reason.OUTDATED));
-        assertThat(node().confirm(request, memory, token + 5_000_000 + ANSWER_WITHIN.toNanos() / 1_000, skew))
+        assertThat(node().confirm(request, memory, token + 9_000_000, skew))
                 .isEqualTo(new Vote.Refused(Reason.AHEAD_OF_CLOCK));
         assertThat(redis.get(COMPANION)).startsWith(token + " ");
         assertThat(node().confirm(request, memory, token + 1, skew)).isEqualTo(new Vote.Confirmed());

@@ -6,8 +6,8 @@ import static io.polylock.tck.Mutant.ofEngine;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
-import io.polylock.TestManagers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
@@ -320,23 +320,23 @@ final class EngineMutants {
                         "does not subtract the drift from the validity",
                         "HON-2",
                         (backend, options, store) ->
-                                TestManagers.with(backend, options, WrongSettings.drift(0, Duration.ZERO))),
+                                ManagerAccess.with(backend, options, WrongSettings.drift(0, Duration.ZERO))),
                 ofEngine(
                         "H05",
                         "subtracts half of the TTL from the validity",
                         "HON-1",
                         (backend, options, store) ->
-                                TestManagers.with(backend, options, WrongSettings.drift(500, Duration.ZERO))),
+                                ManagerAccess.with(backend, options, WrongSettings.drift(500, Duration.ZERO))),
                 ofEngine(
                         "M51",
                         "renews once per TTL",
                         "LOS-1",
-                        (backend, options, store) -> TestManagers.with(backend, options, WrongSettings.renewals(1))),
+                        (backend, options, store) -> ManagerAccess.with(backend, options, WrongSettings.renewals(1))),
                 ofEngine(
                         "M57",
                         "sleeps until the TTL of the holder ends",
                         "ACQ-7",
-                        (backend, options, store) -> TestManagers.with(
+                        (backend, options, store) -> ManagerAccess.with(
                                 DelegatingBackend.without(backend, List.of(ReleaseSignals.class)),
                                 options,
                                 WrongSettings.polls(Duration.ofHours(1)))),
@@ -345,7 +345,7 @@ final class EngineMutants {
                         "polls every millisecond",
                         "ACQ-11",
                         (backend, options, store) ->
-                                TestManagers.with(backend, options, WrongSettings.polls(Duration.ofMillis(1)))),
+                                ManagerAccess.with(backend, options, WrongSettings.polls(Duration.ofMillis(1)))),
                 ofEngine(
                         "M28",
                         "measures the validity by the wall clock",

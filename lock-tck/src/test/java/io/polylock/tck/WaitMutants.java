@@ -8,8 +8,8 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockEvent;
 import io.polylock.LockManager;
+import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
-import io.polylock.TestManagers;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
@@ -311,7 +311,7 @@ final class WaitMutants {
 
     private static Mutant withSettings(String id, String defect, String rule, Supplier<EngineSettings> settings) {
         return ofEngine(
-                id, defect, rule, (backend, options, store) -> TestManagers.with(backend, options, settings.get()));
+                id, defect, rule, (backend, options, store) -> ManagerAccess.with(backend, options, settings.get()));
     }
 
     private static Mutant withPause(

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -182,6 +183,14 @@ class LockedTest {
 
         @Locked(value = "job", minHold = "1h")
         public void job() {}
+
+        @Locked(value = "short job", minHold = "200ms")
+        public void shortJob() {}
+
+        @Locked(value = "short", ttl = "300ms")
+        public void shortLease(Runnable body) {
+            body.run();
+        }
     }
 
     @AfterAll
@@ -444,6 +453,24 @@ class LockedTest {
         assertThatExceptionOfType(CompletionException.class)
                 .isThrownBy(result::join)
                 .withCauseInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    @Tag("slow")
+    void aRenewalFindsTheLossOfALock() {
+        assertThatExceptionOfType(LeaseLostException.class)
+                .isThrownBy(() -> shop.shortLease(() -> {
+                    Lease lease = CurrentLease.get();
+                    assertThat(MANAGER.revoke("short")).isPresent();
+                    Eventually.until(PATIENCE, () -> !lease.isHeld());
+                }))
+                .satisfies(loss -> assertThat(loss.lossCause()).isEqualTo(LossCause.REVOKED));
+    }
+
+    @Test
+    void theLockIsFreeAfterItsMinimumHold() {
+        shop.shortJob();
+        Eventually.until(PATIENCE, () -> isFree("short job"));
     }
 
     @Test

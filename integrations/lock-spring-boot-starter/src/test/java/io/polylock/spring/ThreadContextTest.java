@@ -108,12 +108,12 @@ class ThreadContextTest {
 
     static class Refusing {
 
-        @Locked(value = "taken", ifLocked = IfLocked.SKIP, waitFor = "0s")
+        @Locked(value = "taken", ifLocked = IfLocked.SKIP, waitFor = "50ms")
         Mono<String> skipped() {
             return Mono.just("ran");
         }
 
-        @Locked(value = "taken", waitFor = "0s")
+        @Locked(value = "taken", waitFor = "50ms")
         Flux<String> timedOut() {
             return Flux.just("ran");
         }

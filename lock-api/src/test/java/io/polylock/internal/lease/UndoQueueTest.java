@@ -10,6 +10,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.EngineFixture;
 import io.polylock.internal.ScriptedBackend;
+import io.polylock.internal.common.EngineSettings;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.OwnerToken;
@@ -29,6 +30,11 @@ class UndoQueueTest {
 
     @AutoClose
     private final EngineFixture engineFixture = EngineFixture.withUndoCapacity(CAPACITY);
+
+    @Test
+    void theDefaultCapacityIsThatOfTheReference() {
+        assertThat(EngineSettings.DEFAULTS.undo().capacity()).isEqualTo(16_384);
+    }
 
     private void acquireWithUnknownOutcome() {
         acquireWithUnknownOutcome(engineFixture.lock);

@@ -6,9 +6,9 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.spi.LockBackend;
 
 /** Creates managers with another engine or with other settings of the engine. */
-public final class TestManagers {
+public final class ManagerAccess {
 
-    private TestManagers() {}
+    private ManagerAccess() {}
 
     public static LockManager of(Engine engine) {
         return new LockManager(engine);
