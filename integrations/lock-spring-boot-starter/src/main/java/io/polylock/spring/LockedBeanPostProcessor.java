@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.aop.Advisor;
@@ -42,6 +43,7 @@ final class LockedBeanPostProcessor implements BeanPostProcessor, AopInfrastruct
             "org.springframework.beans.factory.annotation.Autowired");
 
     private final OneTimeWarnings warnings = new OneTimeWarnings();
+    private final Set<Class<?>> searched = ConcurrentHashMap.newKeySet();
     private final LockedMethods methods;
     private final Advisor advisor;
     private final ConfigurableListableBeanFactory beans;
@@ -112,6 +114,10 @@ final class LockedBeanPostProcessor implements BeanPostProcessor, AopInfrastruct
         }
         if (bean instanceof Advised proxy && proxy.indexOf(advisor) >= 0) {
             warnOfInnerRetries(proxy, target.getClass());
+            // The default methods of a repository call its inner proxy, which may lock too.
+            if (!(target instanceof Advised inner && inner.indexOf(advisor) >= 0) && searched.add(target.getClass())) {
+                new SelfCalls(target.getClass(), methods.in(target.getClass()), warnings).warn();
+            }
         }
         return bean;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.LockMode;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -74,6 +75,15 @@ record LockedDeclaration(Class<?> beanType, Method method, List<MergedAnnotation
         return Proxy.isProxyClass(beanType) || beanType.isHidden()
                 ? annotatedMethod().getDeclaringClass()
                 : ClassUtils.getUserClass(beanType);
+    }
+
+    /** Returns true if the caller has each lock of this method: the same name and key expression, in a mode that suffices. */
+    boolean isCoveredBy(LockedDeclaration caller) {
+        return annotations.stream().map(MergedAnnotation::synthesize).allMatch(needed -> caller.annotations.stream()
+                .map(MergedAnnotation::synthesize)
+                .anyMatch(held -> held.value().equals(needed.value())
+                        && held.key().equals(needed.key())
+                        && (held.mode() == LockMode.WRITE || needed.mode() == LockMode.READ)));
     }
 
     InvalidSetupException noEffect(String reason, String remedy) {
