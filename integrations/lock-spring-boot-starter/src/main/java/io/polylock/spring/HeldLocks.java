@@ -158,7 +158,7 @@ final class HeldLocks {
      * @throws LeaseLostException if the locks were released now, and one of them was lost before
      */
     void release() {
-        if (isWorkDone()) {
+        if (isWorkDone() && !CacheWrites.needCurrentThread()) {
             releaseNow();
         } else {
             var unused = releaseAfterWork(); // The manager logs a loss.
@@ -172,7 +172,7 @@ final class HeldLocks {
      * @return the result after the release, in the context of the thread that has completed it; fails if a lock was lost
      */
     <T> CompletableFuture<T> releaseBefore(CompletableFuture<T> result) {
-        if (isWorkDone() && result.isDone()) {
+        if (isWorkDone() && result.isDone() && !CacheWrites.needCurrentThread()) {
             return result.thenCombine(
                     CompletableFuture.runAsync(this::releaseNow, Runnable::run), (value, released) -> value);
         }
@@ -185,10 +185,10 @@ final class HeldLocks {
 
     /**
      * Sends the releases without blocking, so that {@link #release} finds their answers. Sends none after a failure, which may change
-     * the minimum hold first.
+     * the minimum hold first, or while a cache is being written.
      */
     Stream<CompletableFuture<?>> sendReleases() {
-        return isWorkDone() && !attempts.hasFailed()
+        return isWorkDone() && !attempts.hasFailed() && !CacheWrites.arePending()
                 ? leases.values().stream().map(Lease::releaseAsync)
                 : Stream.empty();
     }
@@ -202,6 +202,7 @@ final class HeldLocks {
     }
 
     private void releaseNow() {
+        CacheWrites.await();
         leases.forEach((name, lease) -> attempts.beforeRelease(manager, lease, settingsOf(name), acquiredNanos));
         try {
             release.run();

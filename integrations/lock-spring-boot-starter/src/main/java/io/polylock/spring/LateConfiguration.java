@@ -36,6 +36,11 @@ final class LateConfiguration {
         return new ChangedDefaults(beans, environment);
     }
 
+    @Bean
+    static SharedCaches polylockCaches(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new SharedCaches(beans, environment);
+    }
+
     /** Spring reads the configuration classes that a registrar has added in a further round. */
     static class Registrar implements ImportBeanDefinitionRegistrar {
 

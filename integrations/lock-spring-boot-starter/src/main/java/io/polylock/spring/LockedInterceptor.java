@@ -22,6 +22,7 @@ final class LockedInterceptor implements MethodInterceptor {
     private final SingletonSupplier<LockManager> manager;
     private final SingletonSupplier<Transactions> transactions;
     private final SingletonSupplier<ObservationRegistry> observationRegistry;
+    private final SingletonSupplier<SharedCaches> caches;
 
     LockedInterceptor(LockedMethods methods, BeanFactory beans) {
         this.methods = methods;
@@ -31,11 +32,13 @@ final class LockedInterceptor implements MethodInterceptor {
                 () -> beans.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE));
         this.observationRegistry = SingletonSupplier.of(
                 () -> beans.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP));
+        this.caches = SingletonSupplier.of(() -> beans.getBean(SharedCaches.class));
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LockedMethod method = methods.of(invocation);
+        caches.obtain().watchFor(method);
         LockedCall call = new LockedCall(
                 invocation,
                 method,
