@@ -11,6 +11,7 @@ import io.polylock.spring.Locked
 import io.polylock.spring.ReactiveLease
 import java.io.IOException
 import java.time.Duration
+import java.util.logging.Logger
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.CoroutineName
 import kotlinx.coroutines.CoroutineScope
@@ -31,6 +32,8 @@ import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.DynamicTest
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration
 import org.springframework.boot.builder.SpringApplicationBuilder
+import org.springframework.context.annotation.ProxyType
+import org.springframework.context.annotation.Proxyable
 import org.springframework.core.io.DefaultResourceLoader
 
 private val LIMIT = Duration.ofSeconds(20)
@@ -68,6 +71,48 @@ open class Shop : Orders {
 open class SkipsWithoutNull {
     @Locked("a", ifLocked = IfLocked.SKIP)
     open suspend fun count(): Int = 1
+}
+
+interface Refunds {
+    @Locked("orders", key = "#id")
+    fun refund(id: Long = 7) {}
+
+    fun wrongInInterface() = refund()
+}
+
+@Proxyable(ProxyType.TARGET_CLASS)
+open class CallsItself : Refunds {
+    open var self: CallsItself = this
+
+    @Locked("orders", key = "#id")
+    open fun pay(id: Long = 7) {}
+
+    @Locked("orders", key = "#id")
+    open suspend fun ship(id: Long = 7) {
+        delay(1)
+        pay(id)
+    }
+
+    open fun wrongWithDefault() = pay()
+
+    open fun wrongInLambda(): () -> Unit = { pay(1) }
+
+    open fun wrongByReference(): (Long) -> Unit = this::pay
+
+    open suspend fun wrongAfterSuspension() {
+        delay(1)
+        ship()
+        delay(1)
+    }
+
+    open suspend fun wrongInCoroutine() = withContext(Dispatchers.IO) { ship(1) }
+
+    open suspend fun right(): (Long) -> Unit {
+        self.pay()
+        withContext(Dispatchers.IO) { self.ship() }
+        self.ship()
+        return self::pay
+    }
 }
 
 /** The tests of @Locked on Kotlin functions, in one application. */
@@ -129,6 +174,20 @@ class LockedFunctions(private val property: String) : KotlinTests {
             }
             assertThat(orders.skippable()).isEqualTo(1)
             assertThatThrownBy { start(Shop::class.java, SkipsWithoutNull::class.java) }.hasStackTraceContaining("nullable type")
+        },
+        test("the start warns of calls within a class") {
+            val warnings = mutableListOf<String>()
+            val logger = Logger.getLogger(Locked::class.java.name)
+            logger.setFilter { warnings.add(it.message) }
+            try {
+                start(Shop::class.java, CallsItself::class.java).close()
+            } finally {
+                logger.filter = null
+            }
+            assertThat(warnings.map { it.substringBefore('(').substringAfter('.') })
+                .containsExactlyInAnyOrder(
+                    "wrongInInterface", "wrongWithDefault", "wrongInLambda", "wrongByReference", "wrongAfterSuspension", "wrongInCoroutine",
+                )
         },
         test("a cancellation ends the wait") {
             var runs = 0
