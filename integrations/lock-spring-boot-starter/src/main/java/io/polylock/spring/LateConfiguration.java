@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Fallback;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.beans.factory.annotation.AnnotatedGenericBeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -26,6 +28,7 @@ import org.springframework.core.type.AnnotationMetadata;
     LockStoreConfiguration.OnSpringDataRedis.class,
     LockStoreConfiguration.OnSpringDataMongo.class,
     LockStoreConfiguration.OnMongoClient.class,
+    LockStoreConfiguration.OnReactiveMongo.class,
     OptionalConfiguration.OnReactiveTransactions.class,
     OptionalConfiguration.Metrics.class
 })
@@ -39,6 +42,19 @@ final class LateConfiguration {
     @Bean
     static SharedCaches polylockCaches(ConfigurableListableBeanFactory beans, Environment environment) {
         return new SharedCaches(beans, environment);
+    }
+
+    @Bean
+    @Fallback
+    static LockConnections polylockConnections(PolylockProperties properties, Environment environment) {
+        return new LockConnections(properties, environment);
+    }
+
+    @Bean
+    @Fallback
+    static StoreLifecycle polylockStoreLifecycle(
+            ApplicationContext context, LockConnections connections, PolylockProperties properties) {
+        return new StoreLifecycle(context, connections, properties.closeGrace());
     }
 
     /** Spring reads the configuration classes that a registrar has added in a further round. */

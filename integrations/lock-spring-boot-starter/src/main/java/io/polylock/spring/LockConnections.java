@@ -1,31 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+import org.springframework.util.Assert;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.ClassUtils;
 
-/** Selects the database connections of the locks, and closes those that it has opened. */
+/** Selects the connections of the locks, and closes those that it has opened. */
 final class LockConnections implements ApplicationListener<ContextRefreshedEvent>, AutoCloseable {
 
-    private static final Log LOG = LogFactory.getLog(LockConnections.class);
     private static final boolean HAS_SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
             LockConnections.class.getClassLoader());
 
     private final PolylockProperties properties;
+    private final Environment environment;
+    private final OneTimeWarnings warnings = new OneTimeWarnings();
     private final List<LockPool> pools = new CopyOnWriteArrayList<>();
+    private final Queue<Runnable> closings = new ConcurrentLinkedQueue<>();
 
-    LockConnections(PolylockProperties properties) {
+    LockConnections(PolylockProperties properties, Environment environment) {
         this.properties = properties;
+        this.environment = environment;
+    }
+
+    /** The default of the property suits only SQL, where a connection is expensive. */
+    int poolSize(int defaultOfStore) {
+        int size = Binder.get(environment).bind("polylock.pool-size", int.class).orElse(defaultOfStore);
+        Assert.isTrue(size > 0, "polylock.pool-size must be at least 1");
+        return size;
+    }
+
+    /** Returns a client of the locks, and closes it after their backend. */
+    <T> T own(T client, Consumer<T> close) {
+        closings.add(() -> close.accept(client));
+        return client;
+    }
+
+    /** Returns a client of the application whose settings cannot be copied, with a warning. */
+    <T> T share(Class<T> type, T application, String copyable) {
+        warnings.warn("Polylock shares the " + type.getSimpleName() + " "
+                + application.getClass().getName() + ", because it can copy only " + copyable
+                + ". Locks fail while the application uses all connections: set polylock.url to the URL of the"
+                + " database, or accept this with polylock.share-pool=true");
+        return application;
     }
 
     DataSource open(DataSource application) {
@@ -33,14 +64,11 @@ final class LockConnections implements ApplicationListener<ContextRefreshedEvent
             return application;
         }
         if (!canCopy(application)) {
-            LOG.warn("Polylock shares the DataSource " + application.getClass().getName()
-                    + ", because it can copy only a single HikariCP pool. Locks fail while transactions use all"
-                    + " connections: set polylock.url to the JDBC URL of the database, or accept this with"
-                    + " polylock.share-pool=true");
-            return application;
+            return share(DataSource.class, application, "a single HikariCP pool");
         }
         LockPool pool = new LockPool(application, properties.poolSize());
         pools.add(pool);
+        closings.add(pool::close);
         return pool;
     }
 
@@ -66,8 +94,7 @@ final class LockConnections implements ApplicationListener<ContextRefreshedEvent
 
     @Override
     public void close() {
-        for (LockPool pool : pools) { // no method reference, which would load HikariCP
-            pool.close();
-        }
+        pools.clear();
+        Stream.generate(closings::poll).takeWhile(Objects::nonNull).forEach(Runnable::run);
     }
 }

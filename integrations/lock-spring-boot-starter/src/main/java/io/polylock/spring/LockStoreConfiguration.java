@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import com.mongodb.client.MongoClient;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.JdbcOptions;
@@ -35,11 +36,12 @@ final class LockStoreConfiguration {
     static class OnRedisson {
 
         @Bean
-        LockStore polylockRedissonStore(ObjectProvider<RedissonClient> client, PolylockProperties properties) {
-            return new LockStore("the RedissonClient with lock-redisson", List.of(RedissonClient.class), () -> {
-                properties.requireNoKeyPrefix("lock-redisson");
-                return RedissonLockBackend.of(client.getObject()).withRetention(properties.retention());
-            });
+        LockStore polylockRedissonStore(
+                ObjectProvider<RedissonClient> client, LockConnections connections, PolylockProperties properties) {
+            return new LockStore(
+                    "the RedissonClient with lock-redisson",
+                    List.of(RedissonClient.class),
+                    () -> RedissonOfApplication.open(client.getObject(), connections, properties));
         }
     }
 
@@ -47,11 +49,6 @@ final class LockStoreConfiguration {
     @ConditionalOnClass(JdbcLockBackend.class)
     @ConditionalOnSingleCandidate(DataSource.class)
     static class OnDataSource {
-
-        @Bean
-        LockConnections polylockConnections(PolylockProperties properties) {
-            return new LockConnections(properties);
-        }
 
         @Bean
         LockStore polylockJdbcStore(
@@ -88,11 +85,11 @@ final class LockStoreConfiguration {
 
         @Bean
         LockStore polylockMongoStore(
-                ConfigurableListableBeanFactory beans, Environment environment, PolylockProperties properties) {
+                ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
             return new LockStore(
                     "the MongoDatabaseFactory with lock-mongodb",
                     List.of(MongoDatabaseFactory.class, MongoClient.class),
-                    () -> new MongoOfApplication(beans, environment, properties).onFactory());
+                    () -> new MongoOfApplication(beans, environment, connections, properties).onFactory());
         }
     }
 
@@ -104,11 +101,21 @@ final class LockStoreConfiguration {
 
         @Bean
         LockStore polylockMongoClientStore(
-                ConfigurableListableBeanFactory beans, Environment environment, PolylockProperties properties) {
+                ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
             return new LockStore(
                     "the MongoClient with lock-mongodb",
                     List.of(MongoClient.class),
-                    () -> new MongoOfApplication(beans, environment, properties).onClient());
+                    () -> new MongoOfApplication(beans, environment, connections, properties).onClient());
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(value = MongoLockBackend.class, name = "com.mongodb.reactivestreams.client.MongoClient")
+    static class OnReactiveMongo {
+
+        @Bean
+        static MongoEventLoops polylockMongoEventLoops(ConfigurableListableBeanFactory beans) {
+            return new MongoEventLoops((DefaultSingletonBeanRegistry) beans);
         }
     }
 }

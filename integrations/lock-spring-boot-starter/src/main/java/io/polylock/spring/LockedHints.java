@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spi.BackendFeature;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -42,6 +43,15 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
                         loader,
                         "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
                         type -> type.withField("configuration"));
+        hints.reflection()
+                .registerTypeIfPresent(
+                        loader,
+                        "org.springframework.data.mongodb.core.MongoDatabaseFactorySupport",
+                        type -> type.withField("mongoClient"));
+        for (Class<?> feature : BackendFeature.class.getPermittedSubclasses()) {
+            hints.proxies().registerJdkProxy(feature);
+            hints.reflection().registerType(feature, MemberCategory.INVOKE_PUBLIC_METHODS);
+        }
         OPTIONAL_CLASSES.forEach(name -> hints.reflection().registerTypeIfPresent(loader, name));
     }
 

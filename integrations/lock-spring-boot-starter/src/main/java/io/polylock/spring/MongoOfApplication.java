@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import com.mongodb.MongoClientSettings;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.internal.MongoClientImpl;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.springframework.beans.DirectFieldAccessor;
 import com.mongodb.ConnectionString;
 import com.mongodb.client.MongoClient;
-import com.mongodb.client.MongoDatabase;
 import io.polylock.mongodb.MongoLockBackend;
 import io.polylock.mongodb.MongoOptions;
 import io.polylock.spi.LockBackend;
@@ -19,7 +24,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
-/** Opens the backend on the client and the database of the application, without the session of any transaction. */
+/** Opens the backend on the database of the application, with a client that has the settings of the application's. */
 final class MongoOfApplication {
 
     private static final String DETAILS_OF_BOOT_3 =
@@ -27,16 +32,19 @@ final class MongoOfApplication {
     private static final String DETAILS_OF_BOOT_4 =
             "org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails";
     private static final String PREFIX = type(DETAILS_OF_BOOT_3).isPresent() ? "spring.data.mongodb" : "spring.mongodb";
+    private static final int DEFAULT_POOL_SIZE = 100;
     private static final String NAME_THE_DATABASE =
             "set polylock.url to the URL of one database, or declare a LockManager bean on MongoLockBackend.of(database)";
 
     private final ConfigurableListableBeanFactory beans;
     private final Environment environment;
+    private final LockConnections connections;
     private final PolylockProperties properties;
 
-    MongoOfApplication(ConfigurableListableBeanFactory beans, Environment environment, PolylockProperties properties) {
+    MongoOfApplication(ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
         this.beans = beans;
         this.environment = environment;
+        this.connections = connections;
         this.properties = properties;
     }
 
@@ -45,7 +53,7 @@ final class MongoOfApplication {
         return names(SpringData.FACTORY).anyMatch(this::isOfBoot)
                         && names(MongoClient.class).noneMatch(this::isOfBoot)
                 ? onClient()
-                : open(SpringData.database(beans));
+                : SpringData.open(beans, this::open);
     }
 
     LockBackend onClient() {
@@ -55,13 +63,28 @@ final class MongoOfApplication {
                 .orElseThrow(() -> new InvalidSetupException(
                         "Polylock does not know which database of the MongoClient should keep its locks",
                         "set " + PREFIX + ".database, or polylock.url"));
-        return open(beans.getBean(MongoClient.class).getDatabase(database));
+        return open(beans.getBean(MongoClient.class), database);
     }
 
-    private LockBackend open(MongoDatabase database) {
+    private LockBackend open(MongoClient application, String database) {
         properties.requireNoKeyPrefix("lock-mongodb");
         requireClientInUse();
-        return MongoLockBackend.of(database, new MongoOptions(properties.collection(), properties.retention()));
+        MongoClient client = properties.sharePool() ? application : copy(application);
+        return MongoLockBackend.of(
+                client.getDatabase(database), new MongoOptions(properties.collection(), properties.retention()));
+    }
+
+    /** Has the minimum and the read timeout of a client from a URL, and one more connection for the change stream. */
+    private MongoClient copy(MongoClient application) {
+        if (!(application instanceof MongoClientImpl original)) {
+            return connections.share(MongoClient.class, application, "what MongoClients.create returns");
+        }
+        int size = connections.poolSize(DEFAULT_POOL_SIZE) + 1;
+        MongoClientSettings settings = MongoClientSettings.builder(original.getSettings())
+                .applyToConnectionPoolSettings(pool -> pool.minSize(1).maxSize(size))
+                .applyToSocketSettings(socket -> socket.readTimeout(2, TimeUnit.SECONDS))
+                .build();
+        return connections.own(MongoClients.create(settings), MongoClient::close);
     }
 
     /** The driver of lock-mongodb makes Spring Boot add a blocking client, which knows nothing of a reactive one. */
@@ -111,17 +134,18 @@ final class MongoOfApplication {
 
         static final Class<?> FACTORY = MongoDatabaseFactory.class;
 
-        static MongoDatabase database(ConfigurableListableBeanFactory beans) {
+        static LockBackend open(ConfigurableListableBeanFactory beans, BiFunction<MongoClient, String, LockBackend> opener) {
             MongoDatabaseFactory bean = beans.getBean(MongoDatabaseFactory.class);
-            Class<?> type = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean)
-                    .getClass();
+            Object factory = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
+            Class<?> type = factory.getClass();
             if (type != SimpleMongoClientDatabaseFactory.class) {
                 throw new InvalidSetupException(
                         "Polylock cannot use the MongoDatabaseFactory " + type.getName()
                                 + ", because it may select a database for each call, as for a tenant",
                         NAME_THE_DATABASE);
             }
-            return bean.getMongoDatabase();
+            Object client = Objects.requireNonNull(new DirectFieldAccessor(factory).getPropertyValue("mongoClient"));
+            return opener.apply((MongoClient) client, bean.getMongoDatabase().getName());
         }
     }
 }

@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.metrics.micrometer.MicrometerMetricsTrackerFactory;
 import com.zaxxer.hikari.util.Credentials;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.servers.PostgresServer;
@@ -25,6 +26,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
@@ -50,6 +52,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
@@ -71,7 +74,7 @@ class JdbcStoreIT {
         admin = new JdbcTemplate(new SingleConnectionDataSource(postgres.connectAsAdmin(), true));
         admin.execute("CREATE ROLE one LOGIN SUPERUSER PASSWORD 'p1'; CREATE ROLE two LOGIN SUPERUSER PASSWORD 'p2'");
         Path access = Path.of(admin.queryForList("SHOW hba_file", String.class).get(0));
-        Files.writeString(access, "host all one,two 127.0.0.1/32 scram-sha-256\n", StandardOpenOption.APPEND);
+        Files.writeString(access, "host all one,two,blocking,asynchronous 127.0.0.1/32 scram-sha-256\n", StandardOpenOption.APPEND);
         admin.execute("SELECT pg_reload_conf()");
     }
 
@@ -221,6 +224,35 @@ class JdbcStoreIT {
                         .isTrue());
 
         assertThat(admin.queryForList("SELECT name FROM other", String.class)).contains("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"blocking", "asynchronous"})
+    void theFirstCallCreatesTheTableInADatabaseThatCameLate(String call) {
+        DataSource late = new DriverManagerDataSource(pool.getJdbcUrl(), call, "p3");
+        application(late, "polylock.create-table=true")
+                .run(context -> {
+                    admin.execute("CREATE ROLE " + call + " LOGIN SUPERUSER PASSWORD 'p3'");
+                    DistributedLock lock = context.getBean(LockManager.class).lock("a");
+                    if (call.equals("blocking")) {
+                        lock.tryAcquire().orElseThrow().close();
+                    } else {
+                        lock.acquireAsync(Duration.ZERO).get(30, TimeUnit.SECONDS).close();
+                    }
+                });
+    }
+
+    @Test
+    void aStoppedApplicationHasNoConnectionOfLocks() {
+        application(pool, "polylock.create-table=true").run(context -> {
+            context.stop();
+            Eventually.until(PATIENCE, () -> sessions().isEmpty());
+
+            context.start();
+            assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                    .isTrue();
+        });
+        Eventually.until(PATIENCE, () -> sessions().isEmpty());
     }
 
     @Test

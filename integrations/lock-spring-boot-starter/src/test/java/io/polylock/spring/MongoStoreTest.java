@@ -4,6 +4,26 @@ package io.polylock.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.connection.ServerId;
+import com.mongodb.event.CommandListener;
+import com.mongodb.event.CommandStartedEvent;
+import com.mongodb.event.ConnectionPoolClosedEvent;
+import com.mongodb.event.ConnectionPoolCreatedEvent;
+import com.mongodb.event.ConnectionPoolListener;
+import io.polylock.servers.testing.Eventually;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
@@ -244,6 +264,105 @@ class MongoStoreTest {
 
             assertThat(closed).containsExactly(LockManager.class, MongoClient.class);
         }
+    }
+
+    /** Records the clients with the settings of the application, and keeps the connection of a buildInfo busy. */
+    private static final class Clients implements CommandListener, ConnectionPoolListener {
+
+        final Map<ServerId, Integer> pools = new ConcurrentHashMap<>();
+        final CompletableFuture<Void> busy = new CompletableFuture<Void>().orTimeout(60, TimeUnit.SECONDS);
+        final CompletableFuture<Void> done = new CompletableFuture<Void>().orTimeout(60, TimeUnit.SECONDS);
+
+        MongoClient open(String url) {
+            return MongoClients.create(MongoClientSettings.builder()
+                    .applyConnectionString(new ConnectionString(url))
+                    .applyToConnectionPoolSettings(pool -> pool.maxSize(1).addConnectionPoolListener(this))
+                    .addCommandListener(this)
+                    .build());
+        }
+
+        @Override
+        public void commandStarted(CommandStartedEvent event) {
+            if (event.getCommandName().equals("buildInfo")) {
+                busy.complete(null);
+                done.join();
+            }
+        }
+
+        @Override
+        public void connectionPoolCreated(ConnectionPoolCreatedEvent event) {
+            pools.put(event.getServerId(), event.getSettings().getMaxSize());
+        }
+
+        @Override
+        public void connectionPoolClosed(ConnectionPoolClosedEvent event) {
+            pools.remove(event.getServerId());
+        }
+    }
+
+    private ApplicationContextRunner withClient(Supplier<MongoClient> client) {
+        return starter.withBean(MongoClient.class, client)
+                .withPropertyValues(MongoOfBoot.PREFIX + "database=" + database);
+    }
+
+    @Test
+    void locksWhileThePoolOfTheApplicationIsBusy() {
+        Clients clients = new Clients();
+        MongoClient client = clients.open(url);
+        var query = CompletableFuture.runAsync(
+                () -> client.getDatabase(database).runCommand(new Document("buildInfo", 1)));
+        clients.busy.join();
+        try (client) {
+            assertLocksIn(
+                    "polylock",
+                    starter.withBean(
+                            MongoDatabaseFactory.class, () -> new SimpleMongoClientDatabaseFactory(client, database)));
+            assertThat(query).isNotDone();
+        } finally {
+            clients.done.complete(null);
+        }
+    }
+
+    @Test
+    void theClientOfTheLocksHasTheSettingsOfTheApplicationAndIsClosedWhileThatIsStopped() {
+        Clients clients = new Clients();
+        withClient(() -> clients.open(url))
+                .withPropertyValues("polylock.pool-size=2")
+                .run(context -> {
+                    LockManager manager = context.getBean(LockManager.class);
+                    assertThat(Application.isFree(manager, "a")).isTrue();
+                    assertThat(clients.pools.values()).containsExactlyInAnyOrder(1, 3);
+
+                    context.stop();
+                    assertThat(clients.pools.values()).containsExactly(1);
+
+                    context.start();
+                    assertThat(Application.isFree(manager, "a")).isTrue();
+                });
+
+        assertThat(clients.pools).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,true", "true,false"})
+    @ExtendWith(OutputCaptureExtension.class)
+    void sharesAWrappedClientWithAWarningUnlessThatIsConfigured(String share, String warned, CapturedOutput output) {
+        assertLocksIn(
+                "polylock",
+                withClient(() -> (MongoClient) new ProxyFactory(MongoClients.create(url)).getProxy())
+                        .withPropertyValues("polylock.share-pool=" + share));
+
+        assertThat(output.getAll().contains("Polylock shares the MongoClient")).hasToString(warned);
+    }
+
+    @Test
+    void aReactiveApplicationLeavesNoEventLoopBehind() {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+
+        assertLocksIn("polylock", withSpringData(url).withConfiguration(MongoOfBoot.REACTIVE));
+
+        Eventually.until(Duration.ofSeconds(30), () -> Thread.getAllStackTraces().keySet().stream()
+                .allMatch(thread -> thread.isDaemon() || before.contains(thread)));
     }
 
     /** Returns the document of a held lock. */

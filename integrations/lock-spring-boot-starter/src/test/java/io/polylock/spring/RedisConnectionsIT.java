@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.spi.LockName;
+import io.polylock.spi.ReleaseSignals;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.SpringProperties;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/** The connections of locks in Redis, beside those of the application and while it is stopped. */
+class RedisConnectionsIT {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    private final RedisServer redis = RedisServer.start();
+    private final ApplicationContextRunner starter = new ApplicationContextRunner()
+            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
+            .withPropertyValues(Application.PATIENT_REQUESTS);
+    private final ApplicationContextRunner withUrl = starter.withPropertyValues("polylock.url=" + redis.url());
+
+    @AfterEach
+    void stop() {
+        redis.close();
+    }
+
+    /** Leaves out the connection that asks. */
+    private List<String> connections() {
+        return String.join("\n", redis.ask("CLIENT", "LIST"))
+                .lines()
+                .filter(line -> line.contains("addr=") && !line.contains("cmd=client"))
+                .toList();
+    }
+
+    private ApplicationContextRunner withRedisson() {
+        Config config = new Config().setNettyThreads(2).setLazyInitialization(true);
+        config.useSingleServer()
+                .setAddress(redis.url())
+                .setDatabase(3)
+                .setTimeout(30_000)
+                .setConnectionPoolSize(1)
+                .setConnectionMinimumIdleSize(1);
+        return starter.withBean(
+                RedissonClient.class,
+                () -> {
+                    RedissonClient client = Redisson.create(config);
+                    config.useSingleServer().setDatabase(4); // as for a second client
+                    return client;
+                },
+                bean -> bean.setDestroyMethodName("shutdown"));
+    }
+
+    @Test
+    void locksWhileThePoolOfRedissonIsBusy() {
+        withRedisson().run(context -> {
+            var blocked = context.getBean(RedissonClient.class)
+                    .getBlockingQueue("jobs")
+                    .takeAsync();
+            Eventually.until(PATIENCE, () -> connections().toString().contains("cmd=blpop"));
+
+            assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                    .isTrue();
+            assertThat(connections()).allMatch(line -> line.contains(" db=3 "));
+            blocked.cancel(true);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"redisson,false,0", "redisson,true,2", "lettuce,false,0"})
+    void aStoppedApplicationHasOnlyItsOwnConnections(String client, String share, int own) {
+        ApplicationContextRunner application = client.equals("redisson")
+                ? withRedisson()
+                : starter.withBean(
+                        LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(redis.host(), redis.port()));
+        application.withPropertyValues("polylock.share-pool=" + share).run(context -> {
+            LockManager manager = context.getBean(LockManager.class);
+            assertThat(Application.isFree(manager, "a")).isTrue();
+
+            context.stop();
+            Eventually.until(PATIENCE, () -> connections().size() <= own);
+            assertThat(connections().isEmpty()).isEqualTo(own == 0);
+
+            context.start();
+            manager.lock("a")
+                    .acquireAsync(PATIENCE)
+                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .close();
+        });
+    }
+
+    @Test
+    void aStoppedApplicationKeepsItsLeasesAndLocksAtShutdown() {
+        DisposableBean[] atShutdown = new DisposableBean[1];
+        withUrl.withBean(DisposableBean.class, () -> () -> atShutdown[0].destroy())
+                .run(context -> {
+                    LockManager manager = context.getBean(LockManager.class);
+                    Lease lease = manager.lock("a").acquire(PATIENCE);
+                    context.stop();
+                    Eventually.until(PATIENCE, () -> connections().isEmpty());
+
+                    manager.lock("a").extend(lease);
+                    assertThat(Application.isFree(manager, "a")).isFalse();
+                    atShutdown[0] = lease::close;
+                });
+
+        assertThat(redis.ask("EXISTS", "lock:a").toString()).contains("0");
+        Eventually.until(PATIENCE, () -> connections().isEmpty());
+    }
+
+    @Test
+    void aWaitingCallKeepsItsSignals() {
+        withUrl.withPropertyValues("polylock.close-grace=10ms").run(context -> {
+            LockManager manager = context.getBean(LockManager.class);
+            RecordingSignalListener signals = new RecordingSignalListener();
+            var unused = manager.feature(ReleaseSignals.class).orElseThrow().watch(new LockName("a"), signals, PATIENCE);
+
+            context.stop();
+
+            assertThat(connections()).anyMatch(line -> !line.contains(" sub=0 psub=0 ssub=0 "));
+        });
+    }
+
+    /** The processor of lifecycles has read the property before, so it makes no checkpoint. */
+    @Test
+    void aCheckpointAtTheEndOfTheRefreshFindsNoConnection() {
+        withUrl.run(context -> assertThat(context).hasNotFailed());
+        SpringProperties.setProperty("spring.context.checkpoint", "onRefresh");
+        try {
+            withUrl.withUserConfiguration(LockAtTheStart.class)
+                    .run(context ->
+                            Eventually.until(PATIENCE, () -> connections().isEmpty()));
+        } finally {
+            SpringProperties.setProperty("spring.context.checkpoint", null);
+        }
+    }
+
+    static class LockAtTheStart {
+        LockAtTheStart(LockManager manager) {
+            assertThat(Application.isFree(manager, "a")).isTrue();
+        }
+    }
+}
