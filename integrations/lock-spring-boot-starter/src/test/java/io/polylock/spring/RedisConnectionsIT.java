@@ -10,6 +10,16 @@ import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.servers.RedisCluster;
+import io.polylock.servers.RedisSentinels;
+import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.TestCertificates;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.redisson.config.NameMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +91,73 @@ class RedisConnectionsIT {
             assertThat(connections()).allMatch(line -> line.contains(" db=3 "));
             blocked.cancel(true);
         });
+    }
+
+    @Test
+    @Tag("setup")
+    @SuppressWarnings("deprecation") // Redisson 3.52 has these settings only for the server
+    void theClientOfTheLocksHasTheTlsTheLoginAndTheNamesOfRedisson() throws MalformedURLException {
+        TestCertificates certificates = TestCertificates.create();
+        try (RedisServer secured = RedisServer.start(
+                RedisServerOptions.DEFAULTS.withTls(certificates).withPassword("secret"))) {
+            Config config = new Config();
+            config.useSingleServer()
+                    .setAddress("rediss://127.0.0.1:" + URI.create(secured.url()).getPort())
+                    .setPassword("secret")
+                    .setSslTruststore(certificates.trustStore().toUri().toURL())
+                    .setSslTruststorePassword(TestCertificates.PASSWORD)
+                    .setNameMapper(new NameMapper() {
+                        @Override
+                        public String map(String name) {
+                            return "shop:" + name;
+                        }
+
+                        @Override
+                        public String unmap(String name) {
+                            return name.substring("shop:".length());
+                        }
+                    });
+            assertSharesLocksWith(config);
+        }
+    }
+
+    @Test
+    @Tag("setup")
+    void theClientOfTheLocksHasTheTopologyOfRedisson() {
+        try (RedisSentinels sentinels = RedisSentinels.start(RedisServerOptions.DEFAULTS);
+                RedisCluster cluster = RedisCluster.start(RedisServerOptions.DEFAULTS)) {
+            Stream.<Consumer<Config>>of(
+                            config -> config.useClusterServers()
+                                    .addNodeAddress(cluster.masters().get(0).url()),
+                            config -> config.useSentinelServers()
+                                    .setMasterName(RedisSentinels.SERVICE)
+                                    .addSentinelAddress(
+                                            sentinels.sentinels().get(0).url()),
+                            config -> config.useReplicatedServers().addNodeAddress(sentinels.master().url(), sentinels.replica().url()),
+                            config -> config.useMasterSlaveServers()
+                                    .setMasterAddress(sentinels.master().url())
+                                    .addSlaveAddress(sentinels.replica().url()))
+                    .forEach(topology -> {
+                        Config config = new Config();
+                        topology.accept(config);
+                        assertSharesLocksWith(config);
+                    });
+        }
+    }
+
+    private void assertSharesLocksWith(Config config) {
+        starter.withBean(
+                        RedissonClient.class,
+                        () -> Redisson.create(config.setNettyThreads(2)),
+                        bean -> bean.setDestroyMethodName("shutdown"))
+                .run(context -> {
+                    try (Lease lease = context.getBean(LockManager.class).lock("a").acquire(PATIENCE)) {
+                        assertThat(context.getBean(RedissonClient.class)
+                                        .getLock(lease.lockName())
+                                        .isLocked())
+                                .isTrue();
+                    }
+                });
     }
 
     @ParameterizedTest
