@@ -178,7 +178,8 @@ class ArchitectureTest {
                         "io.polylock.redisson.RedissonInternals",
                         "io.polylock.redisson.RememberedMaster",
                         "io.polylock.redisson.SentinelQuery",
-                        "io.polylock.redisson.ServerAddresses");
+                        "io.polylock.redisson.ServerAddresses",
+                        "io.polylock.spring.RedissonOfApplication");
     }
 
     private static boolean isOnRedissonInternals(Dependency dependency) {
