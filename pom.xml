@@ -108,6 +108,12 @@
       junit.jupiter.execution.parallel.config.fixed.parallelism=${test.threads}
       polylock.tck.failIfLate=true
     </test.junit>
+    <!--
+      Gradle takes each version in a POM for a minimum, and raises the application's platform to it. So a module with libraries also
+      publishes .mvn/gradle-module.json, where a library has a lowest version, and a preferred one for builds that name none. Such a
+      module sets this phase and gradle.dependencies. GradleMetadataTest compares them with its dependencies.
+    -->
+    <gradle.phase>none</gradle.phase>
     <!-- true in the modules that a release leaves out -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- the runnable jar of the test kit; the polylock script runs the kit from the class path -->
@@ -524,6 +530,46 @@
                   </includes>
                 </resource>
               </resources>
+            </configuration>
+          </execution>
+          <execution>
+            <id>gradle-metadata</id>
+            <phase>${gradle.phase}</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${polylock.root}/.mvn</directory>
+                  <includes>
+                    <include>gradle-module.json</include>
+                  </includes>
+                  <filtering>true</filtering>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>gradle-metadata</id>
+            <phase>${gradle.phase}</phase>
+            <goals>
+              <goal>attach-artifact</goal>
+            </goals>
+            <configuration>
+              <artifacts>
+                <artifact>
+                  <file>${project.build.directory}/gradle-module.json</file>
+                  <type>module</type>
+                </artifact>
+              </artifacts>
             </configuration>
           </execution>
         </executions>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -15,6 +16,17 @@
   <artifactId>lock-jdbc</artifactId>
   <name>Polylock on SQL databases</name>
   <description>Locks in a table of PostgreSQL, MySQL or MariaDB.</description>
+
+  <properties>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "org.jdbi", "module": "jdbi3-core", "version": {"requires": "${jdbi.version}"}, "excludes": [
+        {"group": "org.slf4j", "module": "*"}]},
+      {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
+      {"group": "com.zaxxer", "module": "HikariCP", "version": {"requires": "[6.3,)", "prefers": "${hikaricp.version}"}},
+      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.7.5,)", "prefers": "${postgresql.version}"}}
+    </gradle.dependencies>
+  </properties>
 
   <dependencies>
     <dependency>

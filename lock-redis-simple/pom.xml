@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -15,6 +16,13 @@
   <artifactId>lock-redis-simple</artifactId>
   <name>Polylock on one Redis</name>
   <description>Locks on one Redis, through Jedis.</description>
+
+  <properties>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[6.0,)", "prefers": "${jedis.version}"}}
+    </gradle.dependencies>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -15,6 +16,33 @@
   <artifactId>lock-redisson</artifactId>
   <name>Polylock on Redisson</name>
   <description>Locks on Redis, through a Redisson client that the application has already.</description>
+
+  <properties>
+    <gradle.phase>process-resources</gradle.phase>
+    <!-- Redisson would raise these libraries, so they are named here, and prefer its versions -->
+    <gradle.netty>4.2.16.Final</gradle.netty>
+    <gradle.dependencies>
+      {"group": "org.redisson", "module": "redisson", "version": {"requires": "[3.52,)", "prefers": "${redisson.version}"}, "excludes": [
+        {"group": "io.netty", "module": "*"},
+        {"group": "io.projectreactor", "module": "*"},
+        {"group": "io.reactivex.rxjava3", "module": "*"},
+        {"group": "net.bytebuddy", "module": "*"},
+        {"group": "org.slf4j", "module": "*"},
+        {"group": "org.yaml", "module": "*"}]},
+      {"group": "io.netty", "module": "netty-buffer", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-codec", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-common", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-handler", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver-dns", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-transport", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.projectreactor", "module": "reactor-core", "version": {"requires": "[3.6,)", "prefers": "3.8.5"}},
+      {"group": "io.reactivex.rxjava3", "module": "rxjava", "version": {"requires": "[3.1.8,)", "prefers": "3.1.12"}},
+      {"group": "net.bytebuddy", "module": "byte-buddy", "version": {"requires": "[1.17,)", "prefers": "1.18.2"}},
+      {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
+      {"group": "org.yaml", "module": "snakeyaml", "version": {"requires": "[2.4,)", "prefers": "2.6"}}
+    </gradle.dependencies>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -15,6 +16,13 @@
   <artifactId>lock-tck</artifactId>
   <name>Polylock test kit</name>
   <description>The rules that every lock backend must keep, as JUnit tests for any backend.</description>
+
+  <properties>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "org.junit.jupiter", "module": "junit-jupiter-api", "version": {"requires": "[5.12,)", "prefers": "${junit.version}"}}
+    </gradle.dependencies>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -19,6 +20,10 @@
   <properties>
     <!-- also runs with 1.15: -Dmicrometer.version=1.15.12 -->
     <micrometer.version>1.18.0</micrometer.version>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.15,)", "prefers": "${micrometer.version}"}}
+    </gradle.dependencies>
   </properties>
 
   <dependencies>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -18,6 +19,12 @@
 
   <properties>
     <shedlock.version>7.10.1</shedlock.version>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "net.javacrumbs.shedlock", "module": "shedlock-core", "version": {"requires": "${shedlock.version}"}, "excludes": [
+        {"group": "org.slf4j", "module": "*"}]},
+      {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}}
+    </gradle.dependencies>
   </properties>
 
   <dependencies>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -29,6 +30,10 @@
     <!-- the profile mongodb runs its tests on Spring Boot 3.5 too, which has other packages, properties and drivers -->
     <boot-3.phase>${older-boot.phase}</boot-3.phase>
     <boot-3.groups>any() | none()</boot-3.groups>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.5,)", "prefers": "${spring-boot.version}"}}
+    </gradle.dependencies>
   </properties>
 
   <dependencyManagement>
@@ -101,6 +106,11 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-health</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -368,6 +378,14 @@
                 </dependency>
                 <dependency>
                   <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-actuator</artifactId>
+                  <version>4.1.3</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-test</artifactId>
                   <version>4.1.3</version>
                   <exclusions>
@@ -484,6 +502,14 @@
                     <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
                     <exclusion><groupId>io.projectreactor</groupId><artifactId>*</artifactId></exclusion>
                     <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-actuator</artifactId>
+                  <version>3.5.16</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
                   </exclusions>
                 </dependency>
                 <dependency>

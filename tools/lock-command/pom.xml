@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -26,6 +27,16 @@
     <locale.check>OFF</locale.check>
     <!-- where the build puts the files to install -->
     <installation>${project.build.directory}/polylock</installation>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "io.polylock", "module": "lock-redis-simple", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-redisson", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-redlock", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-jdbc", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-mongodb", "version": {"requires": "${project.version}"}},
+      {"group": "org.slf4j", "module": "slf4j-jdk14", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
+      {"group": "info.picocli", "module": "picocli", "version": {"requires": "${picocli.version}"}}
+    </gradle.dependencies>
   </properties>
 
   <dependencies>

@@ -3,6 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <!-- do_not_remove: published-with-gradle-metadata -->
   <modelVersion>4.0.0</modelVersion>
 
   <parent>
@@ -21,6 +22,17 @@
     <maven.test.skip>${skipToolTests}</maven.test.skip>
     <groups>${test.tools}</groups>
     <test.forks>1</test.forks>
+    <gradle.phase>process-resources</gradle.phase>
+    <gradle.dependencies>
+      {"group": "io.polylock", "module": "lock-tck", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-redis-simple", "version": {"requires": "${project.version}"}},
+      {"group": "io.polylock", "module": "lock-mongodb", "version": {"requires": "${project.version}"}},
+      {"group": "org.junit.platform", "module": "junit-platform-launcher", "version": {"requires": "[1.12,)", "prefers": "${junit.version}"}},
+      {"group": "org.junit.jupiter", "module": "junit-jupiter-engine", "version": {"requires": "[5.12,)", "prefers": "${junit.version}"}},
+      {"group": "org.slf4j", "module": "slf4j-jdk14", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
+      {"group": "info.picocli", "module": "picocli", "version": {"requires": "${picocli.version}"}},
+      {"group": "com.j2html", "module": "j2html", "version": {"requires": "${j2html.version}"}}
+    </gradle.dependencies>
   </properties>
 
   <dependencies>
