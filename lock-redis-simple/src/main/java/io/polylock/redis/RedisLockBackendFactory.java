@@ -5,8 +5,11 @@ import io.polylock.redis.internal.connection.JedisVersion;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSocketFactory;
+import redis.clients.jedis.RedisCredentials;
 
 /**
  * Opens backends by URL. The scheme {@code redis} may be {@code valkey}, or with TLS {@code rediss} or {@code valkeys}:
@@ -34,8 +37,34 @@ import javax.net.ssl.SSLSocketFactory;
  */
 public final class RedisLockBackendFactory implements LockBackendFactory {
 
-    /** Required by {@link java.util.ServiceLoader}. */
-    public RedisLockBackendFactory() {}
+    private final RedisUrl.Logins logins;
+
+    /** Creates a factory that takes the logins from the URL. */
+    public RedisLockBackendFactory() {
+        this(RedisUrl.Logins.NONE);
+    }
+
+    private RedisLockBackendFactory(RedisUrl.Logins logins) {
+        this.logins = logins;
+    }
+
+    /**
+     * Returns a factory whose backends ask for the login of each new connection, as passwords that expire require.
+     *
+     * @param provider replaces the login before the hosts of the URL; runs on a thread of the backend, and may block
+     */
+    public RedisLockBackendFactory withCredentials(Supplier<RedisCredentials> provider) {
+        return new RedisLockBackendFactory(new RedisUrl.Logins(Optional.of(provider), logins.sentinels()));
+    }
+
+    /**
+     * The same as {@link #withCredentials} for the connections to sentinels.
+     *
+     * @param provider replaces {@code sentinelUser} and {@code sentinelPassword}
+     */
+    public RedisLockBackendFactory withSentinelCredentials(Supplier<RedisCredentials> provider) {
+        return new RedisLockBackendFactory(new RedisUrl.Logins(logins.servers(), Optional.of(provider)));
+    }
 
     @Override
     public Set<String> schemes() {
@@ -44,8 +73,8 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
-        return JedisVersion.require(
-                () -> RedisBackendBuilder.forUrl(RedisUrl.of(url)).build());
+        return JedisVersion.require(() -> RedisBackendBuilder.forUrl(new RedisUrl(url, Optional.empty(), logins))
+                .build());
     }
 
     /**
@@ -56,7 +85,7 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
      * @throws IllegalArgumentException if the URL is invalid, has no TLS, or names a store
      */
     public LockBackend open(BackendUrl url, SSLSocketFactory sockets) {
-        return JedisVersion.require(
-                () -> RedisBackendBuilder.forUrl(RedisUrl.of(url, sockets)).build());
+        return JedisVersion.require(() -> RedisBackendBuilder.forUrl(new RedisUrl(url, Optional.of(sockets), logins))
+                .build());
     }
 }

@@ -4,6 +4,7 @@ package io.polylock.redis;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.UrlOptions;
 import io.polylock.redis.internal.connection.ConnectionSettings;
+import io.polylock.redis.internal.connection.CredentialsSource;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
 import io.polylock.spi.BackendUrl;
@@ -13,9 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
+import redis.clients.jedis.RedisCredentials;
 
 /** The parsed and checked URL of a Redis backend. Immutable. */
 final class RedisUrl {
@@ -26,6 +29,7 @@ final class RedisUrl {
     private static final Set<String> SENTINEL_OPTIONS = Set.of("sentinelUser", "sentinelPassword");
 
     private final BackendUrl url;
+    private final Logins logins;
     private final UrlOptions given;
     private final DeploymentMode deployment;
     private final List<BackendUrl.Host> hosts;
@@ -34,8 +38,20 @@ final class RedisUrl {
     private final Retention retention;
     private final ConnectionSettings settings;
 
-    private RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets) {
+    /** The application's replacements for the logins in a URL. */
+    record Logins(Optional<Supplier<RedisCredentials>> servers, Optional<Supplier<RedisCredentials>> sentinels) {
+
+        static final Logins NONE = new Logins(Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * Parses a URL with a supported scheme.
+     *
+     * @throws IllegalArgumentException if it breaks a rule; the message says which, and shows no password
+     */
+    RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, Logins logins) {
         this.url = url;
+        this.logins = logins;
         this.given = new UrlOptions(url);
         this.deployment = DeploymentMode.of(url.scheme());
         Set<String> known = new HashSet<>(OPTIONS);
@@ -64,17 +80,9 @@ final class RedisUrl {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /**
-     * Parses a URL with a supported scheme.
-     *
-     * @throws IllegalArgumentException if it breaks a rule; the message says which, and shows no password
-     */
+    /** Parses a URL that has all settings itself. */
     static RedisUrl of(BackendUrl url) {
-        return new RedisUrl(url, Optional.empty());
-    }
-
-    static RedisUrl of(BackendUrl url, SSLSocketFactory sockets) {
-        return new RedisUrl(url, Optional.of(sockets));
+        return new RedisUrl(url, Optional.empty(), Logins.NONE);
     }
 
     DeploymentMode deployment() {
@@ -98,8 +106,12 @@ final class RedisUrl {
 
     /** The settings for connections to the sentinels. */
     ConnectionSettings sentinelSettings() {
-        Handshake handshake =
-                new Handshake(given.text("sentinelUser"), given.text("sentinelPassword"), 0, given.clientName());
+        Handshake handshake = new Handshake(
+                given.text("sentinelUser"),
+                given.text("sentinelPassword"),
+                0,
+                given.clientName(),
+                logins.sentinels().map(CredentialsSource::new));
         return new ConnectionSettings(handshake, 1, settings.connectTimeout(), settings.tls());
     }
 
@@ -175,7 +187,12 @@ final class RedisUrl {
                 given.text("sentinelUser"),
                 given.text("sentinelPassword"),
                 "a sentinelUser must give a sentinelPassword");
-        return new Handshake(url.user(), url.password(), database(), given.clientName());
+        return new Handshake(
+                url.user(),
+                url.password(),
+                database(),
+                given.clientName(),
+                logins.servers().map(CredentialsSource::new));
     }
 
     private void requirePasswordOf(Optional<String> user, Optional<String> password, String rule) {

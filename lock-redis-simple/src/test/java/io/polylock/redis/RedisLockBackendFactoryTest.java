@@ -107,10 +107,11 @@ class RedisLockBackendFactoryTest {
         SSLSocketFactory sockets = (SSLSocketFactory) SSLSocketFactory.getDefault();
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> RedisUrl.of(BackendUrl.parse("redis://host"), sockets))
+                .isThrownBy(() -> new RedisLockBackendFactory().open(BackendUrl.parse("redis://host"), sockets))
                 .withMessageContaining("needs a URL with TLS");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> RedisUrl.of(BackendUrl.parse("rediss://host?trustStore=a"), sockets))
+                .isThrownBy(() ->
+                        new RedisLockBackendFactory().open(BackendUrl.parse("rediss://host?trustStore=a"), sockets))
                 .withMessageContaining("trustStore");
     }
 }

@@ -32,9 +32,9 @@ final class LockManagerOpener {
         LockManager manager;
         try {
             ManagerOptions options = properties.managerOptions(listeners);
-            ReopeningBackend backend = beans.getBean(StoreLifecycle.class).open(properties.url().isBlank()
-                    ? onlyOne(stores).backend()
-                    : () -> LockBackend.open(properties.applyTo(properties.url())));
+            String url = new UrlLogin(properties.username(), properties.password()).addTo(properties.url());
+            ReopeningBackend backend = beans.getBean(StoreLifecycle.class)
+                    .open(url.isEmpty() ? onlyOne(stores).backend() : () -> LockBackend.open(properties.applyTo(url)));
             manager = LockManager.of(backend, options);
             if (ClassUtils.isPresent("io.polylock.jdbc.JdbcLockBackend", LockManagerOpener.class.getClassLoader())) {
                 prepare(manager, () -> JdbcStore.prepare(backend, properties, beans));

@@ -42,7 +42,11 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
                 .registerTypeIfPresent(
                         loader,
                         "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
-                        type -> type.withField("configuration"));
+                        type -> type.withField("configuration"))
+                .registerTypeIfPresent(
+                        loader,
+                        "org.springframework.data.redis.connection.jedis.JedisConnectionFactory",
+                        type -> type.withField("clientConfig"));
         hints.reflection()
                 .registerTypeIfPresent(
                         loader,

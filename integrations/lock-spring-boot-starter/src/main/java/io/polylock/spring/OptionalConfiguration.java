@@ -17,8 +17,10 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -87,6 +89,23 @@ final class OptionalConfiguration {
         @ConditionalOnMissingBean(name = "polylockHealthIndicator")
         HealthIndicator polylockHealthIndicator(ObjectProvider<LockManager> managers, PolylockProperties properties) {
             return new PolylockHealthIndicator(managers, properties.answerWithin());
+        }
+    }
+
+    /** Hides the password, and the source of its placeholder, also if the actuator shows the values of properties. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SanitizingFunction.class)
+    @ConditionalOnProperty("polylock.password")
+    static class HiddenPassword {
+
+        @Bean
+        @Fallback
+        SanitizingFunction polylockHiddenPassword(PolylockProperties properties) {
+            return data -> data.getKey().matches("(?i)polylock[._]password")
+                            || (!properties.password().isEmpty()
+                                    && properties.password().equals(data.getValue()))
+                    ? data.withSanitizedValue()
+                    : data;
         }
     }
 

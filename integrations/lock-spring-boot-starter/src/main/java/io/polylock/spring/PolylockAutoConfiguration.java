@@ -35,6 +35,7 @@ import org.springframework.core.Ordered;
     LateConfiguration.Registrar.class,
     OptionalConfiguration.OnTransactions.class,
     OptionalConfiguration.HealthCheck.class,
+    OptionalConfiguration.HiddenPassword.class,
     OptionalConfiguration.ShedLock.class
 })
 public final class PolylockAutoConfiguration {

@@ -16,6 +16,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param url URL of the store that keeps the locks, such as redis://localhost:6379, or memory:test in tests. Without it,
  *     the locks are kept in the database or Redis that the application is connected to.
+ * @param username User for the store of polylock.url, without percent-encoding.
+ * @param password Password for the store of polylock.url, without percent-encoding.
  * @param waitFor Longest time that a call of a @Locked method waits for its lock.
  * @param ttl Time after which the store frees the lock of a process that has crashed.
  * @param label Text that tells operators who holds a lock. By default, the host name and the process id.
@@ -35,6 +37,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties("polylock")
 record PolylockProperties(
         @DefaultValue("") String url,
+        @DefaultValue("") String username,
+        @DefaultValue("") String password,
         @DefaultValue("5s") Duration waitFor,
         @DefaultValue("30s") Duration ttl,
         @DefaultValue("") String label,
@@ -54,7 +58,7 @@ record PolylockProperties(
     private static final String DEFAULT_COLLECTION = "polylock";
     private static final Duration DEFAULT_RETENTION = Duration.ofHours(1);
 
-    /** Does not show the URL, which may contain a password. */
+    /** Shows neither the password nor the URL, which may contain one. */
     @Override
     public String toString() {
         return "the properties polylock.*";

@@ -210,8 +210,9 @@ public final class DirectConnectionPool implements ConnectionPool {
         }
         try {
             Socket secured = settings.tls().isPresent() ? settings.tls().get().encrypt(socket, address, port) : socket;
-            Connection connection = new Connection(() -> secured, settings.handshake());
-            if (settings.tls().isPresent() && settings.handshake().isEmpty()) {
+            Handshake handshake = settings.handshake().current(deadline);
+            Connection connection = new Connection(() -> secured, handshake);
+            if (settings.tls().isPresent() && handshake.isEmpty()) {
                 requireAccepted(connection);
             }
             return new DirectConnection(connection, socket);

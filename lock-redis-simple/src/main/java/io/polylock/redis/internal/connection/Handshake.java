@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
+import io.polylock.spi.Deadline;
+import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.ClientSetInfoConfig;
 import redis.clients.jedis.JedisClientConfig;
+import redis.clients.jedis.RedisCredentials;
 import redis.clients.jedis.RedisProtocol;
 
 /**
@@ -15,13 +18,33 @@ import redis.clients.jedis.RedisProtocol;
  * @param password the password; an empty one counts as none
  * @param database the number of the database
  * @param clientName the name of the connection in CLIENT LIST
+ * @param credentials replaces the user and the password for each connection
  */
-public record Handshake(Optional<String> user, Optional<String> password, int database, Optional<String> clientName)
+public record Handshake(
+        Optional<String> user,
+        Optional<String> password,
+        int database,
+        Optional<String> clientName,
+        Optional<CredentialsSource> credentials)
         implements JedisClientConfig {
 
     /** Drops an empty password. */
     public Handshake {
         password = password.filter(given -> !given.isEmpty());
+    }
+
+    /** Returns the handshake for one new connection. */
+    Handshake current(Deadline deadline) throws IOException {
+        if (credentials.isEmpty()) {
+            return this;
+        }
+        RedisCredentials login = credentials.get().get(deadline);
+        return new Handshake(
+                Optional.ofNullable(login.getUser()).filter(name -> !name.isEmpty()),
+                Optional.of(new String(login.getPassword())),
+                database,
+                clientName,
+                Optional.empty());
     }
 
     /** Returns whether the connection sends nothing before its first request. */
