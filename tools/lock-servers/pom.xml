@@ -24,6 +24,7 @@
     <!-- many forks, because the tests mostly wait for servers, and other modules are built after this one -->
     <test.forks>4</test.forks>
     <gradle.phase>process-resources</gradle.phase>
+    <!-- commons-codec has an old version that is a date, at which Gradle fails -->
     <gradle.dependencies>
       {"group": "redis.clients", "module": "jedis", "version": {"requires": "[6.0,)", "prefers": "${jedis.version}"}},
       {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.7.5,)", "prefers": "${postgresql.version}"}},
@@ -36,7 +37,7 @@
       {"group": "org.apache.commons", "module": "commons-compress", "version": {"requires": "${commons-compress.version}"}, "excludes": [
         {"group": "commons-codec", "module": "*"},
         {"group": "org.apache.commons", "module": "*"}]},
-      {"group": "commons-codec", "module": "commons-codec", "version": {"requires": "[1.18,)", "prefers": "1.19.0"}},
+      {"group": "commons-codec", "module": "commons-codec", "version": {"requires": "[1.18,2)", "prefers": "1.19.0"}},
       {"group": "org.apache.commons", "module": "commons-lang3", "version": {"requires": "[3.17,)", "prefers": "3.18.0"}}
     </gradle.dependencies>
   </properties>

@@ -127,7 +127,7 @@ class GradleMetadataTest {
 
     private static void assertYieldsTo(String managed, Library library) {
         String range = Objects.requireNonNull(library.version().get("requires"));
-        assertThat(range).as(library.name()).matches("\\[[0-9.]+,\\)");
+        assertThat(range).as(library.name()).matches("\\[[0-9.]+,[0-9]*\\)");
         assertThat(library.version().get("prefers")).as(library.name()).matches("[0-9].*");
         assertThat(Arrays.compare(numbers(range), numbers(managed)))
                 .as("%s %s must include %s", library.name(), range, managed)
@@ -135,7 +135,7 @@ class GradleMetadataTest {
     }
 
     private static int[] numbers(String version) {
-        return Stream.of(version.replaceAll("[^0-9.]", "").split("\\.", -1))
+        return Stream.of(version.replaceAll("\\[|,.*", "").split("\\.", -1))
                 .mapToInt(Integer::parseInt)
                 .toArray();
     }
