@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.spi.LockBackend;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
-import org.springframework.util.ReflectionUtils;
-import io.polylock.LockBackendException;
-import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.spi.LockBackend;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.util.ReflectionUtils;
 
 /** Creates the table of the JDBC backend before other beans get the manager, or else when a request needs it. */
 final class JdbcStore {

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.annotation.Fallback;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.beans.factory.annotation.AnnotatedGenericBeanDefinition;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.core.env.Environment;
@@ -40,8 +41,8 @@ final class LateConfiguration {
     }
 
     @Bean
-    static SharedCaches polylockCaches(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new SharedCaches(beans, environment);
+    static SharedCaches polylockCaches(@Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
+        return new SharedCaches(beans.get(), beans.get().getBean("environment", Environment.class));
     }
 
     @Bean

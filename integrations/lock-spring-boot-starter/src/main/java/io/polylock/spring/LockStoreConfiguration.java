@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import com.mongodb.client.MongoClient;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.JdbcOptions;
@@ -12,7 +11,9 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.redisson.api.RedissonClient;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -85,7 +86,10 @@ final class LockStoreConfiguration {
 
         @Bean
         LockStore polylockMongoStore(
-                ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
+                ConfigurableListableBeanFactory beans,
+                Environment environment,
+                LockConnections connections,
+                PolylockProperties properties) {
             return new LockStore(
                     "the MongoDatabaseFactory with lock-mongodb",
                     List.of(MongoDatabaseFactory.class, MongoClient.class),
@@ -101,7 +105,10 @@ final class LockStoreConfiguration {
 
         @Bean
         LockStore polylockMongoClientStore(
-                ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
+                ConfigurableListableBeanFactory beans,
+                Environment environment,
+                LockConnections connections,
+                PolylockProperties properties) {
             return new LockStore(
                     "the MongoClient with lock-mongodb",
                     List.of(MongoClient.class),
@@ -114,8 +121,8 @@ final class LockStoreConfiguration {
     static class OnReactiveMongo {
 
         @Bean
-        static MongoEventLoops polylockMongoEventLoops(ConfigurableListableBeanFactory beans) {
-            return new MongoEventLoops((DefaultSingletonBeanRegistry) beans);
+        static MongoEventLoops polylockMongoEventLoops(@Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
+            return new MongoEventLoops((DefaultSingletonBeanRegistry) beans.get());
         }
     }
 }

@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
@@ -11,7 +12,7 @@ import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
  * Ends the event loops of Spring Boot's MongoDB clients, which keep the JVM alive. Spring Boot creates them for each client, but
  * ends only those of the last, and the driver of lock-mongodb gives a reactive application a second client.
  */
-record MongoEventLoops(DefaultSingletonBeanRegistry beans) implements BeanPostProcessor {
+record MongoEventLoops(DefaultSingletonBeanRegistry beans) implements BeanPostProcessor, AopInfrastructureBean {
 
     private static final Set<String> CLIENTS = Set.of("mongo", "reactiveStreamsMongoClient");
     private static final String CUSTOMIZER = "nettyDriverCustomizer";

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
+import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.internal.MongoClientImpl;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
-import org.springframework.beans.DirectFieldAccessor;
-import com.mongodb.ConnectionString;
-import com.mongodb.client.MongoClient;
 import io.polylock.mongodb.MongoLockBackend;
 import io.polylock.mongodb.MongoOptions;
 import io.polylock.spi.LockBackend;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -41,7 +41,11 @@ final class MongoOfApplication {
     private final LockConnections connections;
     private final PolylockProperties properties;
 
-    MongoOfApplication(ConfigurableListableBeanFactory beans, Environment environment, LockConnections connections, PolylockProperties properties) {
+    MongoOfApplication(
+            ConfigurableListableBeanFactory beans,
+            Environment environment,
+            LockConnections connections,
+            PolylockProperties properties) {
         this.beans = beans;
         this.environment = environment;
         this.connections = connections;
@@ -134,7 +138,8 @@ final class MongoOfApplication {
 
         static final Class<?> FACTORY = MongoDatabaseFactory.class;
 
-        static LockBackend open(ConfigurableListableBeanFactory beans, BiFunction<MongoClient, String, LockBackend> opener) {
+        static LockBackend open(
+                ConfigurableListableBeanFactory beans, BiFunction<MongoClient, String, LockBackend> opener) {
             MongoDatabaseFactory bean = beans.getBean(MongoDatabaseFactory.class);
             Object factory = Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean);
             Class<?> type = factory.getClass();

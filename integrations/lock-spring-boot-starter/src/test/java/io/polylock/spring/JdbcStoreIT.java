@@ -74,7 +74,10 @@ class JdbcStoreIT {
         admin = new JdbcTemplate(new SingleConnectionDataSource(postgres.connectAsAdmin(), true));
         admin.execute("CREATE ROLE one LOGIN SUPERUSER PASSWORD 'p1'; CREATE ROLE two LOGIN SUPERUSER PASSWORD 'p2'");
         Path access = Path.of(admin.queryForList("SHOW hba_file", String.class).get(0));
-        Files.writeString(access, "host all one,two,blocking,asynchronous 127.0.0.1/32 scram-sha-256\n", StandardOpenOption.APPEND);
+        Files.writeString(
+                access,
+                "host all one,two,blocking,asynchronous 127.0.0.1/32 scram-sha-256\n",
+                StandardOpenOption.APPEND);
         admin.execute("SELECT pg_reload_conf()");
     }
 
@@ -230,16 +233,15 @@ class JdbcStoreIT {
     @ValueSource(strings = {"blocking", "asynchronous"})
     void theFirstCallCreatesTheTableInADatabaseThatCameLate(String call) {
         DataSource late = new DriverManagerDataSource(pool.getJdbcUrl(), call, "p3");
-        application(late, "polylock.create-table=true")
-                .run(context -> {
-                    admin.execute("CREATE ROLE " + call + " LOGIN SUPERUSER PASSWORD 'p3'");
-                    DistributedLock lock = context.getBean(LockManager.class).lock("a");
-                    if (call.equals("blocking")) {
-                        lock.tryAcquire().orElseThrow().close();
-                    } else {
-                        lock.acquireAsync(Duration.ZERO).get(30, TimeUnit.SECONDS).close();
-                    }
-                });
+        application(late, "polylock.create-table=true").run(context -> {
+            admin.execute("CREATE ROLE " + call + " LOGIN SUPERUSER PASSWORD 'p3'");
+            DistributedLock lock = context.getBean(LockManager.class).lock("a");
+            if (call.equals("blocking")) {
+                lock.tryAcquire().orElseThrow().close();
+            } else {
+                lock.acquireAsync(Duration.ZERO).get(30, TimeUnit.SECONDS).close();
+            }
+        });
     }
 
     @Test

@@ -5,31 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.servers.RedisCluster;
+import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.TestCertificates;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
-import io.polylock.servers.RedisCluster;
-import io.polylock.servers.RedisSentinels;
-import io.polylock.servers.RedisServerOptions;
-import io.polylock.servers.TestCertificates;
 import java.net.MalformedURLException;
 import java.net.URI;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
-import org.redisson.config.NameMapper;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
+import org.redisson.config.NameMapper;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -102,7 +102,8 @@ class RedisConnectionsIT {
                 RedisServerOptions.DEFAULTS.withTls(certificates).withPassword("secret"))) {
             Config config = new Config();
             config.useSingleServer()
-                    .setAddress("rediss://127.0.0.1:" + URI.create(secured.url()).getPort())
+                    .setAddress(
+                            "rediss://127.0.0.1:" + URI.create(secured.url()).getPort())
                     .setPassword("secret")
                     .setSslTruststore(certificates.trustStore().toUri().toURL())
                     .setSslTruststorePassword(TestCertificates.PASSWORD)
@@ -133,7 +134,10 @@ class RedisConnectionsIT {
                                     .setMasterName(RedisSentinels.SERVICE)
                                     .addSentinelAddress(
                                             sentinels.sentinels().get(0).url()),
-                            config -> config.useReplicatedServers().addNodeAddress(sentinels.master().url(), sentinels.replica().url()),
+                            config -> config.useReplicatedServers()
+                                    .addNodeAddress(
+                                            sentinels.master().url(),
+                                            sentinels.replica().url()),
                             config -> config.useMasterSlaveServers()
                                     .setMasterAddress(sentinels.master().url())
                                     .addSlaveAddress(sentinels.replica().url()))
@@ -151,7 +155,8 @@ class RedisConnectionsIT {
                         () -> Redisson.create(config.setNettyThreads(2)),
                         bean -> bean.setDestroyMethodName("shutdown"))
                 .run(context -> {
-                    try (Lease lease = context.getBean(LockManager.class).lock("a").acquire(PATIENCE)) {
+                    try (Lease lease =
+                            context.getBean(LockManager.class).lock("a").acquire(PATIENCE)) {
                         assertThat(context.getBean(RedissonClient.class)
                                         .getLock(lease.lockName())
                                         .isLocked())
@@ -207,7 +212,8 @@ class RedisConnectionsIT {
         withUrl.withPropertyValues("polylock.close-grace=10ms").run(context -> {
             LockManager manager = context.getBean(LockManager.class);
             RecordingSignalListener signals = new RecordingSignalListener();
-            var unused = manager.feature(ReleaseSignals.class).orElseThrow().watch(new LockName("a"), signals, PATIENCE);
+            var unused =
+                    manager.feature(ReleaseSignals.class).orElseThrow().watch(new LockName("a"), signals, PATIENCE);
 
             context.stop();
 
