@@ -22,6 +22,8 @@ import org.springframework.util.ClassUtils;
 /** Selects the connections of the locks, and closes those that it has opened. */
 final class LockConnections implements ApplicationListener<ContextRefreshedEvent>, AutoCloseable {
 
+    static final int REDIS_POOL_SIZE = 16;
+
     private static final boolean HAS_SPRING_JDBC = ClassUtils.isPresent(
             "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
             LockConnections.class.getClassLoader());

@@ -66,11 +66,14 @@ final class LockStoreConfiguration {
     static class OnSpringDataRedis {
 
         @Bean
-        LockStore polylockRedisStore(ObjectProvider<RedisConnectionFactory> factory, PolylockProperties properties) {
+        LockStore polylockRedisStore(
+                ObjectProvider<RedisConnectionFactory> factory,
+                LockConnections connections,
+                PolylockProperties properties) {
             return new LockStore(
                     "the RedisConnectionFactory with lock-redis-simple",
                     List.of(RedisConnectionFactory.class),
-                    () -> RedisOfApplication.of(factory.getObject()).open(properties));
+                    () -> RedisOfApplication.of(factory.getObject()).open(connections, properties));
         }
 
         @Bean

@@ -29,8 +29,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param createTable Whether a missing table is created at the start. A migration can run io/polylock/jdbc/polylock.sql
  *     (PostgreSQL) or io/polylock/jdbc/polylock-mysql.sql (MySQL and MariaDB) instead.
  * @param collection Collection in MongoDB. Processes exclude each other only if they use the same database and collection.
- * @param poolSize Maximum size of the pool that the locks get with the settings of the DataSource.
- * @param sharePool Whether the locks use the DataSource itself, where they compete with transactions for connections.
+ * @param poolSize Maximum size of the pool that the locks get with the settings of the application's connection. If it is
+ *     not set, Redis gets 16 connections and MongoDB 100.
+ * @param sharePool Whether the locks use the DataSource, MongoClient or RedissonClient itself, where they compete with the
+ *     application for connections.
  * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
  * @param staleData Whether a @Locked method that may get data from before its lock causes a warning, or fails without running.
  */
@@ -114,7 +116,7 @@ record PolylockProperties(
         }
     }
 
-    private static String withOption(String url, String name, String value) {
+    static String withOption(String url, String name, String value) {
         return url.strip() + (url.contains("?") ? "&" : "?") + name + "=" + encoded(value);
     }
 

@@ -58,8 +58,9 @@ final class RedisOfApplication {
         return url;
     }
 
-    LockBackend open(PolylockProperties properties) {
-        BackendUrl complete = properties.applyTo(url);
+    LockBackend open(LockConnections connections, PolylockProperties properties) {
+        String pool = Integer.toString(connections.poolSize(LockConnections.REDIS_POOL_SIZE));
+        BackendUrl complete = properties.applyTo(PolylockProperties.withOption(url, "pool", pool));
         return tls.map(sockets -> backends.open(complete, sockets)).orElseGet(() -> backends.open(complete));
     }
 

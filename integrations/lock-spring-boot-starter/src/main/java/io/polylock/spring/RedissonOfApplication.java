@@ -11,8 +11,6 @@ import org.redisson.config.Config;
 /** Opens the backend on a small client with the settings of the application's, whose blocking commands can use up its pool. */
 final class RedissonOfApplication {
 
-    private static final int DEFAULT_POOL_SIZE = 16;
-
     private RedissonOfApplication() {}
 
     static LockBackend open(RedissonClient application, LockConnections connections, PolylockProperties properties) {
@@ -21,7 +19,8 @@ final class RedissonOfApplication {
         RedissonClient client = properties.sharePool()
                 ? application
                 : connections.own(
-                        Redisson.create(settings((Redisson) application, connections.poolSize(DEFAULT_POOL_SIZE))),
+                        Redisson.create(settings(
+                                (Redisson) application, connections.poolSize(LockConnections.REDIS_POOL_SIZE))),
                         RedissonClient::shutdown);
         return RedissonLockBackend.of(client).withRetention(properties.retention());
     }

@@ -60,6 +60,11 @@ class RedisConnectionsIT {
                 .toList();
     }
 
+    private ApplicationContextRunner withLettuce() {
+        return starter.withBean(
+                LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(redis.host(), redis.port()));
+    }
+
     private ApplicationContextRunner withRedisson() {
         Config config = new Config().setNettyThreads(2).setLazyInitialization(true);
         config.useSingleServer()
@@ -168,10 +173,7 @@ class RedisConnectionsIT {
     @ParameterizedTest
     @CsvSource({"redisson,false,0", "redisson,true,2", "lettuce,false,0"})
     void aStoppedApplicationHasOnlyItsOwnConnections(String client, String share, int own) {
-        ApplicationContextRunner application = client.equals("redisson")
-                ? withRedisson()
-                : starter.withBean(
-                        LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(redis.host(), redis.port()));
+        ApplicationContextRunner application = client.equals("redisson") ? withRedisson() : withLettuce();
         application.withPropertyValues("polylock.share-pool=" + share).run(context -> {
             LockManager manager = context.getBean(LockManager.class);
             assertThat(Application.isFree(manager, "a")).isTrue();
@@ -186,6 +188,13 @@ class RedisConnectionsIT {
                     .get(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                     .close();
         });
+    }
+
+    @Test
+    void thePoolSizeReachesTheRedisOfSpringData() {
+        withLettuce()
+                .withPropertyValues("polylock.pool-size=2000")
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("option 'pool'"));
     }
 
     @Test
