@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,14 @@ record BlockingCall(LockedCall call, Transactions transactions) {
             return call.method().resultIfSkipped();
         }
         wait.acquired();
-        return acquired.isPresent() ? runAndRelease(joined, acquired.get()) : attempt(() -> thread.run(call, joined));
+        if (acquired.isPresent()) {
+            return runAndRelease(joined, acquired.get());
+        }
+        watchMethod(
+                joined.stream().allMatch(thread::isInCallWith)
+                        ? Transactions.Caller.NONE
+                        : transactions.callerOf(call));
+        return attempt(() -> thread.run(call, joined));
     }
 
     /** Returns nothing if the thread holds all locks already. */
@@ -74,23 +82,24 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         ThreadLeases thread = ThreadLeases.current();
         List<HeldLocks> all =
                 Stream.concat(joined.stream(), Stream.of(acquired)).toList();
+        Transactions.Caller caller = transactions.callerOf(call);
+        watchMethod(caller);
         thread.add(acquired);
-        if (call.method().releaseAfter() == ReleaseAfter.CALLER_TRANSACTION && transactions.postponeRelease(acquired)) {
-            if (transactions.isSuspendedBy(call)) {
-                acquired.keepInUncheckedTransaction();
-            }
-            return runOnCurrentData(all, acquired);
-        }
         Object result;
         try {
             result = runOnCurrentData(all, acquired);
         } catch (Throwable failure) {
             try {
-                thread.release(acquired);
+                if (!isKept(acquired, caller)) {
+                    thread.release(acquired);
+                }
             } catch (LeaseLostException lost) {
                 failure.addSuppressed(lost);
             }
             throw failure;
+        }
+        if (isKept(acquired, caller)) {
+            return result;
         }
         if (result instanceof CompletableFuture<?> work) {
             thread.remove(acquired);
@@ -98,6 +107,26 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         }
         thread.release(acquired);
         return result;
+    }
+
+    /** A refusal of the result rolls the transaction of the method back. */
+    private void watchMethod(Transactions.Caller caller) {
+        call.aroundMethod(method -> {
+            caller.beforeMethod();
+            Object result = method.proceed();
+            if (!(result instanceof CompletionStage)) {
+                LateWork.report(call, result);
+            }
+            return result;
+        });
+    }
+
+    private boolean isKept(HeldLocks acquired, Transactions.Caller caller) {
+        boolean kept = caller.keep(acquired);
+        if (kept && transactions.isSuspendedBy(call)) {
+            acquired.keepInUncheckedTransaction();
+        }
+        return kept;
     }
 
     private @Nullable Object runOnCurrentData(List<HeldLocks> all, HeldLocks acquired) throws Throwable {

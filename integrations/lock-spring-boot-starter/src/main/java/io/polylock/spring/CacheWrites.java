@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The writes to caches that are on their way. A release waits for all of them, because a {@link Locked} method may have written on
@@ -20,13 +19,12 @@ final class CacheWrites {
     /** A write that fails or exceeds the limit only causes a warning, because the application does not see that either. */
     @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
     static void add(CompletableFuture<?> write, Duration limit, OneTimeWarnings warnings) {
-        CompletableFuture<?> end = write.thenRun(() -> {})
-                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionally(failure -> {
-                    warnings.warn("A write to the Redis cache failed or took longer than polylock.answer-within, so a"
-                            + " @Locked method may read a stale entry: check Redis, or do not cache what a lock protects");
-                    return null;
-                });
+        CompletableFuture<?> end = LockThreads.endWithin(write, limit).thenRun(() -> {
+            if (!write.isDone() || write.isCompletedExceptionally()) {
+                warnings.warn("A write to the Redis cache failed or took longer than polylock.answer-within, so a"
+                        + " @Locked method may read a stale entry: check Redis, or do not cache what a lock protects");
+            }
+        });
         PENDING.add(end);
         var unused = end.thenRun(() -> PENDING.remove(end));
     }

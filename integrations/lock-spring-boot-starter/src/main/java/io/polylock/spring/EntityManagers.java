@@ -5,6 +5,7 @@ import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.util.ClassUtils;
@@ -49,9 +50,12 @@ final class EntityManagers {
         return ofThread().anyMatch(holder -> !holder.isSynchronizedWithTransaction());
     }
 
-    /** Returns true if the commit would begin with a flush. */
-    static boolean flushAtCommit() {
-        return open(ofThread().filter(EntityManagerHolder::isSynchronizedWithTransaction))
+    /** Returns true if the commit of a transaction with these resources would begin with a flush. JTA has none of its own. */
+    static boolean flushAtCommit(Set<Object> resources) {
+        return open(ofThread()
+                        .filter(holder -> resources.isEmpty()
+                                ? holder.isSynchronizedWithTransaction()
+                                : resources.contains(holder)))
                 .anyMatch(entityManager -> hibernate(entityManager)
                         .map(HibernateSession::flushesAtCommit)
                         .orElse(true));

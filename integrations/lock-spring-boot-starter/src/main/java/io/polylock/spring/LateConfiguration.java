@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.config.AopConfigUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.annotation.AnnotatedGenericBeanDefinition;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -13,6 +16,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
 
@@ -30,10 +34,25 @@ import org.springframework.core.type.AnnotationMetadata;
     LockStoreConfiguration.OnSpringDataMongo.class,
     LockStoreConfiguration.OnMongoClient.class,
     LockStoreConfiguration.OnReactiveMongo.class,
-    OptionalConfiguration.OnReactiveTransactions.class,
     OptionalConfiguration.Metrics.class
 })
 final class LateConfiguration {
+
+    /**
+     * Lets a call see what happens inside its transaction. The advice for transactions has the same order, but is registered earlier.
+     * Applications may know the bean by its second name.
+     */
+    @Bean({"polylockInnerAdvisor", "polylockReactiveCommitGuard"})
+    @Fallback
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static DefaultPointcutAdvisor polylockInnerAdvisor(@Qualifier("polylockMethods") LockedMethods methods) {
+        return new DefaultPointcutAdvisor(methods, (MethodInterceptor) LockedCall::invokeInnerAdvice);
+    }
+
+    @Bean
+    StaleData polylockStaleData(PolylockProperties properties) {
+        return new StaleData(properties.staleData());
+    }
 
     @Bean
     static ChangedDefaults polylockChangedDefaults(ConfigurableListableBeanFactory beans, Environment environment) {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -35,6 +38,17 @@ final class LockThreads {
     static final ScheduledExecutorService TIMER = timer();
 
     private LockThreads() {}
+
+    /** Completes normally when the future has ended in any way, or after the limit. */
+    static CompletableFuture<Void> endWithin(CompletableFuture<?> future, Duration limit) {
+        CompletableFuture<Void> end = future.handle((value, failure) -> null);
+        if (!end.isDone()) {
+            Future<?> deadline =
+                    TIMER.schedule(() -> end.complete(null), TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+            var unused = end.thenRun(() -> deadline.cancel(false));
+        }
+        return end;
+    }
 
     private static ScheduledExecutorService timer() {
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, named("polylock-wait-timer"));

@@ -7,9 +7,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -48,19 +45,14 @@ final class LockWait {
     /** Completes when the work of earlier calls under the same leases has ended, or fails at the deadline. */
     CompletableFuture<Void> after(Stream<CompletableFuture<?>> earlierWork) {
         CompletableFuture<Void> end = HeldLocks.endOf(earlierWork);
-        if (!end.isDone()) {
-            Future<?> deadline = LockThreads.TIMER.schedule(
-                    () -> end.completeExceptionally(new TimeoutException()),
-                    TimeUnit.NANOSECONDS.convert(remaining()),
-                    TimeUnit.NANOSECONDS);
-            var unused = end.thenRun(() -> deadline.cancel(false));
-        }
-        return end.exceptionally(timeout -> {
-            throw new LockTimeoutException(
-                    names.iterator().next(),
-                    method.waitFor(),
-                    Optional.empty(),
-                    Optional.of("the asynchronous work of an earlier call of the same caller"));
+        return LockThreads.endWithin(end, remaining()).thenRun(() -> {
+            if (!end.isDone()) {
+                throw new LockTimeoutException(
+                        names.iterator().next(),
+                        method.waitFor(),
+                        Optional.empty(),
+                        Optional.of("the asynchronous work of an earlier call of the same caller"));
+            }
         });
     }
 

@@ -21,9 +21,10 @@ import org.springframework.aot.hint.annotation.Reflective;
  * }
  * }</pre>
  *
- * <p>The lock is acquired before a transaction of the method begins, and released after its commit. If the caller has a
- * transaction already, the lock is kept until that transaction has ended. If the lock is lost during a transaction, the
- * transaction is rolled back, and the call ends with {@link io.polylock.LeaseLostException}.
+ * <p>The lock is acquired before a transaction of the method begins. It is released only after everything that the method wrote
+ * is committed or rolled back, also in a transaction of the caller, and after the work that it returned has ended. Where the
+ * starter cannot tell, it warns. If the lock is lost during a transaction, the transaction is rolled back, and the call ends with
+ * {@link io.polylock.LeaseLostException}.
  *
  * <p>A method with several annotations gets all their locks or none, in the order of the lock names. The annotations must agree
  * on {@link #waitFor()}, {@link #ifLocked()} and {@link #releaseAfter()}.
@@ -35,6 +36,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  * <p>Unlike Spring's {@code @ConcurrencyLimit} and {@code @Lock} of Jakarta and Quarkus, it excludes other processes.
  *
  * <p>As for all annotations of Spring, a call from within the same object is not intercepted, so it does not lock.
+ * The start warns of such calls.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -109,6 +109,7 @@ final class LockedBeanPostProcessor implements BeanPostProcessor, AopInfrastruct
                 requireExposed(proxy, target.getClass());
             } else {
                 // The bean was a proxy from the start, which hides its target, such as the base class of a repository.
+                proxy.addAdvisor(0, beans.getBean("polylockInnerAdvisor", Advisor.class));
                 proxy.addAdvisor(0, advisor);
             }
         }

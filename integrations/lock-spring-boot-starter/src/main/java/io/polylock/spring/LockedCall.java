@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -21,7 +22,10 @@ record LockedCall(
         SortedMap<String, LockSettings> locks,
         Attempts attempts,
         LockManager manager,
-        ObservationRegistry observationRegistry) {
+        ObservationRegistry observationRegistry,
+        StaleData staleData) {
+
+    private static final String INNER_ADVICE = LockedCall.class.getName();
 
     Set<String> names() {
         return locks.keySet();
@@ -42,6 +46,31 @@ record LockedCall(
 
     LockWait startWait(Optional<Observation> parent) {
         return new LockWait(this, parent);
+    }
+
+    /** @throws IllegalStateException if the application prefers a refusal to a warning */
+    void reportEarlyRelease(String cause, String remedy) {
+        staleData.report(method, earlyRelease(cause, remedy));
+    }
+
+    void warnOfEarlyRelease(String cause, String remedy) {
+        staleData.warn(method, earlyRelease(cause, remedy));
+    }
+
+    private static String earlyRelease(String cause, String remedy) {
+        return "may release its lock before its work has ended, because " + cause + ": " + remedy;
+    }
+
+    /** Sets the advice that runs directly around the method, inside its transaction. */
+    void aroundMethod(MethodInterceptor advice) {
+        ((ProxyMethodInvocation) invocation).setUserAttribute(INNER_ADVICE, advice);
+    }
+
+    /** Runs the advice of {@link #aroundMethod}. */
+    static @Nullable Object invokeInnerAdvice(MethodInvocation invocation) throws Throwable {
+        return ((ProxyMethodInvocation) invocation).getUserAttribute(INNER_ADVICE) instanceof MethodInterceptor advice
+                ? advice.invoke(invocation)
+                : invocation.proceed();
     }
 
     /** Continues the call. Can be repeated, also on another thread, where aspects could not find their join point otherwise. */

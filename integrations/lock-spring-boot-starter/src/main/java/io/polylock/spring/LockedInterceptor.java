@@ -23,6 +23,7 @@ final class LockedInterceptor implements MethodInterceptor {
     private final SingletonSupplier<Transactions> transactions;
     private final SingletonSupplier<ObservationRegistry> observationRegistry;
     private final SingletonSupplier<SharedCaches> caches;
+    private final SingletonSupplier<StaleData> staleData;
 
     LockedInterceptor(LockedMethods methods, BeanFactory beans) {
         this.methods = methods;
@@ -33,19 +34,21 @@ final class LockedInterceptor implements MethodInterceptor {
         this.observationRegistry = SingletonSupplier.of(
                 () -> beans.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP));
         this.caches = SingletonSupplier.of(() -> beans.getBean(SharedCaches.class));
+        this.staleData = SingletonSupplier.of(() -> beans.getBean(StaleData.class));
     }
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LockedMethod method = methods.of(invocation);
-        caches.obtain().watchFor(method);
         LockedCall call = new LockedCall(
                 invocation,
                 method,
                 method.locksFor(invocation),
                 Attempts.of(method, (ProxyMethodInvocation) invocation),
                 manager.obtain(),
-                observationRegistry.obtain());
+                observationRegistry.obtain(),
+                staleData.obtain());
+        caches.obtain().watchFor(call);
         return switch (method.resultKind()) {
             case MONO -> ReactiveCall.mono(call);
             case FLUX -> ReactiveCall.flux(call);

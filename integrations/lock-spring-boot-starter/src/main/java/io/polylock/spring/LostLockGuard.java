@@ -2,23 +2,25 @@
 package io.polylock.spring;
 
 import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
 
 /** Rolls a transaction back if its thread has lost the lock of a {@link Locked} method. */
-final class LostLockGuard implements TransactionExecutionListener {
+final class LostLockGuard {
 
-    @Override
-    public void beforeCommit(TransactionExecution transaction) {
+    private LostLockGuard() {}
+
+    static void beforeCommit(TransactionExecution transaction) {
         requireHeld(transaction);
         // JPA writes its changes within the commit. That may take long, so it is done before the last check.
         if (ThreadLeases.holdsLocks()
                 && SpringTransactions.HAS_JPA
                 && transaction instanceof TransactionStatus status
-                && status.isNewTransaction()
                 && !status.isReadOnly()
                 && !status.isRollbackOnly()
-                && EntityManagers.flushAtCommit()) {
+                && OpenTransaction.of(transaction)
+                        .map(OpenTransaction::ownResources)
+                        .filter(EntityManagers::flushAtCommit)
+                        .isPresent()) {
             EntityManagers.flushOnce(status::flush);
             requireHeld(transaction);
         }
@@ -26,8 +28,6 @@ final class LostLockGuard implements TransactionExecutionListener {
 
     private static void requireHeld(TransactionExecution transaction) {
         ThreadLeases.requireHeld();
-        if (transaction.isNewTransaction()) {
-            TransactionLocks.requireHeld();
-        }
+        OpenTransaction.of(transaction).ifPresent(OpenTransaction::requireHeld);
     }
 }

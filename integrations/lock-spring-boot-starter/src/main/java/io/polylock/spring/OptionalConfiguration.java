@@ -10,13 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import net.javacrumbs.shedlock.core.LockProvider;
-import org.aopalliance.intercept.MethodInterceptor;
 import org.apache.commons.logging.LogFactory;
-import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -27,9 +24,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
-import org.springframework.context.annotation.Role;
 import org.springframework.transaction.TransactionExecutionListener;
-import reactor.core.publisher.Mono;
 
 /**
  * Beans for libraries that the application may lack. Each class has its own conditions, because Spring cannot read a class
@@ -44,37 +39,20 @@ final class OptionalConfiguration {
     static class OnTransactions {
 
         @Bean
-        Transactions polylockTransactionEnd(PolylockProperties properties) {
-            return new SpringTransactions(new StaleData(properties.staleData()));
+        Transactions polylockTransactionEnd() {
+            return new SpringTransactions();
         }
 
         @Bean
-        static LostLockGuardRegistrar polylockLostLockGuardRegistrar() {
-            return new LostLockGuardRegistrar();
+        static TransactionEventsRegistrar polylockTransactionEventsRegistrar() {
+            return new TransactionEventsRegistrar();
         }
 
         /** Spring Boot registers this listener with the transaction managers that it configures. */
         @Bean
         @Fallback
         TransactionExecutionListener polylockLostLockGuard() {
-            return new LostLockGuard();
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass({TransactionExecutionListener.class, Mono.class})
-    static class OnReactiveTransactions {
-
-        /**
-         * Checks the locks before a reactive commit, because a listener cannot see the subscriber. It runs inside the advice for
-         * transactions, which has the same order but is registered earlier.
-         */
-        @Bean
-        @Fallback
-        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static DefaultPointcutAdvisor polylockReactiveCommitGuard(LockedMethods methods) {
-            MethodInterceptor guard = call -> ReactiveTransactions.checkedAtTheEnd(call.proceed());
-            return new DefaultPointcutAdvisor(methods, guard);
+            return new TransactionEvents();
         }
     }
 

@@ -6,7 +6,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.reactivestreams.Publisher;
-import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -19,8 +18,6 @@ import reactor.util.context.ContextView;
 final class ReactiveCall {
 
     private static final String PARENT_OBSERVATION = "micrometer.observation";
-    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
-            "org.springframework.transaction.ReactiveTransaction", ReactiveCall.class.getClassLoader());
 
     private final LockedCall call;
     private final ThreadContext caller;
@@ -29,12 +26,17 @@ final class ReactiveCall {
     private final CompletableFuture<Optional<HeldLocks>> acquisition;
     private final Mono<Void> release;
     private final SubscriberLeases inner;
+    private final TransactionScope scope;
+    private final ReactiveWork work;
+    private volatile boolean abandoned;
 
     /** Has the context in which the subscriber sees the end: that of the work's last signal, or else its own. */
     private volatile ReactorWorker lastWorker;
 
     /** @param caller the context of the call, which may differ from that of the subscription */
-    private ReactiveCall(LockedCall call, ThreadContext caller, ContextView context) {
+    private ReactiveCall(LockedCall call, ThreadContext caller, TransactionScope scope, ContextView context) {
+        this.scope = scope;
+        this.work = new ReactiveWork(call, scope);
         this.call = call;
         this.caller = caller;
         this.lastWorker = new ReactorWorker(call);
@@ -52,23 +54,37 @@ final class ReactiveCall {
     /** Within a transaction of the caller a cancellation ends the work, because the work must not outlast that transaction. */
     static Object mono(LockedCall call) {
         ThreadContext caller = ThreadContext.capture();
-        return joinsTransaction(call)
-                .flatMap(joins -> joins ? cancellable(call, caller).singleOrEmpty() : untilItsEnd(call, caller));
+        return scopeOf(call)
+                .flatMap(scope -> ReactiveTransactions.isJoined(call, scope)
+                        ? cancellable(call, caller, scope).singleOrEmpty()
+                        : untilItsEnd(call, caller, scope));
     }
 
     /** A cancellation ends the work, because a Flux may be endless. */
     static Object flux(LockedCall call) {
-        return joinsTransaction(call).thenMany(cancellable(call, ThreadContext.capture()));
+        ThreadContext caller = ThreadContext.capture();
+        return scopeOf(call).flatMapMany(scope -> cancellable(call, caller, scope));
     }
 
-    private static Flux<Object> cancellable(LockedCall call, ThreadContext caller) {
-        return Flux.deferContextual(context -> new ReactiveCall(call, caller, context).run());
+    private static Mono<TransactionScope> scopeOf(LockedCall call) {
+        call.aroundMethod(method -> ReactiveWork.aroundMethod(method.proceed()));
+        return ReactiveTransactions.callerOf(call);
+    }
+
+    private static Flux<Object> cancellable(LockedCall call, ThreadContext caller, TransactionScope scope) {
+        return Flux.create(sink -> {
+            ReactiveCall reactiveCall = new ReactiveCall(call, caller, scope, sink.contextView());
+            reactiveCall.run().subscribe(new Relay(sink, () -> {
+                reactiveCall.stopWaiting();
+                reactiveCall.work.cancel();
+            }));
+        });
     }
 
     /** A cancellation ends the wait, but not the work: a Mono cannot tell when cancelled work has stopped. */
-    private static Mono<Object> untilItsEnd(LockedCall call, ThreadContext caller) {
+    private static Mono<Object> untilItsEnd(LockedCall call, ThreadContext caller, TransactionScope scope) {
         return Mono.create(sink -> {
-            ReactiveCall reactiveCall = new ReactiveCall(call, caller, sink.contextView());
+            ReactiveCall reactiveCall = new ReactiveCall(call, caller, scope, sink.contextView());
             sink.onCancel(reactiveCall::stopWaiting);
             var unused = reactiveCall
                     .run()
@@ -77,29 +93,28 @@ final class ReactiveCall {
         });
     }
 
-    private static Mono<Boolean> joinsTransaction(LockedCall call) {
-        return HAS_TRANSACTIONS ? ReactiveTransactions.joinedBy(call) : Mono.just(false);
-    }
-
     private Flux<Object> run() {
-        Flux<Object> work = Mono.fromFuture(acquisition, true)
+        return Mono.fromFuture(acquisition, true)
                 .flatMap(Mono::justOrEmpty)
                 .publishOn(new ReactorWorker(call))
-                .flatMapMany(locks -> work(locks).doOnError(call.attempts()::failed));
-        return Flux.usingWhen(
-                Mono.just(this), ignored -> work.concatWith(release), ignored -> release.onErrorComplete());
+                .filter(locks -> !work.isStopped())
+                .flatMapMany(locks -> runUnder(locks).doOnError(call.attempts()::failed))
+                .onErrorResume(failure -> release.onErrorComplete().then(Mono.error(failure)))
+                .concatWith(release);
     }
 
     /** A loss cancels the work, which rolls its transaction back.  */
-    private Flux<Object> work(HeldLocks acquired) {
+    private Flux<Object> runUnder(HeldLocks acquired) {
         call.attempts().started();
         List<HeldLocks> locks = inner.add(List.of(acquired));
-        CompletableFuture<Void> loss = new CompletableFuture<>();
         CallLeases leases = CallLeases.of(locks, call.names());
-        leases.all().forEach(lease -> lease.onLost(cause -> loss.complete(null)));
-        return caller.call(this::runMethod)
-                .doOnTerminate(() -> lastWorker = new ReactorWorker(call))
-                .takeUntilOther(Mono.fromFuture(loss, true))
+        leases.all().forEach(lease -> lease.onLost(cause -> work.stop()));
+        Mono<Object> check =
+                acquired.leases().isEmpty() ? Mono.empty() : ReactiveTransactions.checkAfterMethod(call, scope);
+        return work.run(caller.call(this::runMethod).doOnTerminate(() -> lastWorker = new ReactorWorker(call)))
+                .map(value -> abandoned ? value : ResponseBodies.runUnderLock(call, locks, value))
+                .onErrorResume(failure -> check.then(Mono.error(failure)))
+                .concatWith(check)
                 .concatWith(Mono.fromRunnable(inner::requireHeld))
                 .contextWrite(Context.of(SubscriberLeases.class, inner, CallLeases.class, leases));
     }
@@ -114,6 +129,7 @@ final class ReactiveCall {
     }
 
     private void stopWaiting() {
+        abandoned = true;
         acquisition.complete(Optional.empty());
     }
 

@@ -16,25 +16,6 @@ enum ResultKind {
     MONO,
     FLUX;
 
-    /** Results whose work continues after the method, without a reliable sign of its end. */
-    private static final List<String> UNSUPPORTED = List.of(
-            "io.reactivex.rxjava3.core.Completable",
-            "io.reactivex.rxjava3.core.Maybe",
-            "io.reactivex.rxjava3.core.Observable",
-            "io.reactivex.rxjava3.core.Single",
-            "io.smallrye.mutiny.Uni",
-            "java.util.concurrent.Callable",
-            "java.util.concurrent.CompletionStage",
-            "java.util.concurrent.Flow$Publisher",
-            "java.util.concurrent.Future",
-            "kotlinx.coroutines.Job",
-            "kotlinx.coroutines.flow.Flow",
-            "org.reactivestreams.Publisher",
-            "org.springframework.web.context.request.async.DeferredResult",
-            "org.springframework.web.context.request.async.WebAsyncTask",
-            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
-            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
-
     /**
      * Reads the declared result of a method.
      *
@@ -68,19 +49,15 @@ enum ResultKind {
 
     private static void requireComplete(ResolvableType value, String description) {
         Class<?> type = value.toClass();
-        if (isA("org.springframework.http.HttpEntity", type)) {
+        List<String> names = LateWork.supertypes(type).map(Class::getName).toList();
+        if (names.contains("org.springframework.http.HttpEntity")) {
             requireComplete(value.getGeneric(), description);
-        } else if (UNSUPPORTED.stream().anyMatch(name -> isA(name, type))) {
+        } else if (names.stream().anyMatch(LateWork.ASYNCHRONOUS::contains)) {
             throw new InvalidSetupException(
                     "@Locked would release the lock of " + description + " before the work of its "
                             + type.getSimpleName() + " has ended",
                     "return a CompletableFuture, Mono or Flux of the finished result, or let the asynchronous work call a"
                             + " @Locked method of another bean");
         }
-    }
-
-    private static boolean isA(String name, Class<?> type) {
-        return ClassUtils.isPresent(name, type.getClassLoader())
-                && ClassUtils.resolveClassName(name, type.getClassLoader()).isAssignableFrom(type);
     }
 }

@@ -75,7 +75,8 @@ final class SelfCalls {
 
     private List<Executable> callersIn(Class<?> type) {
         Stream<Method> methods = Stream.of(type.getDeclaredMethods()).filter(this::isCalledFromOutside);
-        return Stream.<Executable>concat(Stream.of(type.getDeclaredConstructors()), methods).toList();
+        return Stream.<Executable>concat(Stream.of(type.getDeclaredConstructors()), methods)
+                .toList();
     }
 
     /** A final method runs on the proxy, whose calls lock. An annotation such as {@code PostConstruct} exposes a private one. */
@@ -97,7 +98,8 @@ final class SelfCalls {
             } else if (isNested(call.owner()) && (!call.beanAt().isEmpty() || isInnerClassOf(body, call))) {
                 follow(caller, call);
                 if (call.name().equals("<init>")) {
-                    Class<?> inner = ClassUtils.resolveClassName(call.owner().replace('/', '.'), beanType.getClassLoader());
+                    Class<?> inner =
+                            ClassUtils.resolveClassName(call.owner().replace('/', '.'), beanType.getClassLoader());
                     Stream.of(inner.getDeclaredMethods()).forEach(method -> follow(caller, callOf(method, Set.of())));
                 }
             }
@@ -155,7 +157,8 @@ final class SelfCalls {
 
     private ClassReader read(String owner) {
         try {
-            return new ClassReader(new ClassPathResource(owner + ".class", beanType.getClassLoader()).getContentAsByteArray());
+            return new ClassReader(
+                    new ClassPathResource(owner + ".class", beanType.getClassLoader()).getContentAsByteArray());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

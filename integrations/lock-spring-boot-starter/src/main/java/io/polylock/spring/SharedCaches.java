@@ -42,7 +42,6 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
 
     private final ConfigurableListableBeanFactory beans;
     private final SingletonSupplier<PolylockProperties> properties;
-    private final SingletonSupplier<StaleData> staleData;
     private final OneTimeWarnings warnings = new OneTimeWarnings();
     private final Set<Object> writers = Collections.newSetFromMap(new WeakHashMap<>());
 
@@ -58,16 +57,14 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
         }
         this.beans = beans;
         this.properties = SingletonSupplier.of(() -> beans.getBean(PolylockProperties.class));
-        this.staleData =
-                SingletonSupplier.of(() -> new StaleData(properties.obtain().staleData()));
     }
 
     /** @throws IllegalStateException if the release cannot wait for a cache, and the application prefers a refusal */
-    void watchFor(LockedMethod method) {
+    void watchFor(LockedCall call) {
         if (!needed) {
             watchAll();
         }
-        remedy.ifPresent(text -> staleData.obtain().report(method, CAUSE, text));
+        remedy.ifPresent(text -> call.staleData().report(call.method(), CAUSE, text));
     }
 
     @Override
@@ -108,9 +105,10 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
                 field -> {
                     Object value = field.get(part);
                     // Only the collections of the JDK, because others may be remote.
-                    Object[] parts = value instanceof Collection<?> all && all.getClass().getClassLoader() == null
-                            ? all.toArray()
-                            : new Object[] {value};
+                    Object[] parts =
+                            value instanceof Collection<?> all && all.getClass().getClassLoader() == null
+                                    ? all.toArray()
+                                    : new Object[] {value};
                     Stream.of(parts).forEach(each -> find(each, seen));
                 },
                 AccessibleObject::trySetAccessible);
@@ -120,7 +118,9 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
         return part instanceof CacheManager
                 || part instanceof Cache
                 || part instanceof CacheResolver
-                || Stream.of(ClassUtils.getAllInterfaces(part)).map(Class::getName).anyMatch(WRITER::equals);
+                || Stream.of(ClassUtils.getAllInterfaces(part))
+                        .map(Class::getName)
+                        .anyMatch(WRITER::equals);
     }
 
     private synchronized void add(Object writer) {
@@ -154,11 +154,13 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
                 ProxyFactory proxy =
                         new ProxyFactory(Objects.requireNonNull(fields.getPropertyValue("asyncCacheWriter")));
                 proxy.addAdvice(reporter);
-                fields.setPropertyValue("asyncCacheWriter", proxy.getProxy(writer.getClass().getClassLoader()));
+                fields.setPropertyValue(
+                        "asyncCacheWriter", proxy.getProxy(writer.getClass().getClassLoader()));
             }
         } catch (RuntimeException | LinkageError e) {
             // A later version may have other fields, and a later Java or a native image may forbid the change.
-            remedy = Optional.of("give the cache manager RedisCacheWriter.create(factory, writer -> writer.immediateWrites())");
+            remedy = Optional.of(
+                    "give the cache manager RedisCacheWriter.create(factory, writer -> writer.immediateWrites())");
         }
     }
 }

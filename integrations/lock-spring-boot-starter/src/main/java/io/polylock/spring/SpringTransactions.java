@@ -2,7 +2,13 @@
 package io.polylock.spring;
 
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
 import org.mybatis.spring.SqlSessionHolder;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SimpleConnectionHandle;
@@ -10,6 +16,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -27,11 +34,6 @@ final class SpringTransactions implements Transactions {
     private static final String LOCK_FIRST = "put all @Locked annotations on the method that begins the transaction";
 
     private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
-    private final StaleData staleData;
-
-    SpringTransactions(StaleData staleData) {
-        this.staleData = staleData;
-    }
 
     private static boolean isPresent(String... classes) {
         return Stream.of(classes)
@@ -45,23 +47,65 @@ final class SpringTransactions implements Transactions {
                 .map(type::cast);
     }
 
-    @Override
-    public boolean postponeRelease(HeldLocks locks) {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()
-                || !TransactionSynchronizationManager.isSynchronizationActive()) {
-            return false;
+    /** Returns the resources of this thread that end with a transaction, or with a scope such as {@code SUPPORTS}. */
+    static Set<Object> synchronizedResources() {
+        Set<Object> found = boundResources();
+        found.removeIf(each -> !(each instanceof ResourceHolderSupport));
+        return found;
+    }
+
+    /** Includes objects of other types, which do not tell whether they belong to a transaction. */
+    static Set<Object> boundResources() {
+        Set<Object> found = Collections.newSetFromMap(new IdentityHashMap<>(4));
+        found.addAll(TransactionSynchronizationManager.getResourceMap().values());
+        found.removeIf(each -> each instanceof ResourceHolderSupport holder && !holder.isSynchronizedWithTransaction());
+        return found;
+    }
+
+    /** A transaction whose completion is over has no scope any more, so its resources count as outer ones. */
+    static TransactionScope scope() {
+        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+            return new TransactionScope(TransactionScope.Kind.WITHOUT_TRANSACTION, synchronizedResources(), List.of());
         }
-        TransactionLocks.keep(locks);
-        return true;
+        return new TransactionScope(
+                TransactionSynchronizationManager.isActualTransactionActive()
+                        ? TransactionScope.Kind.TRANSACTION
+                        : TransactionScope.Kind.WITHOUT_TRANSACTION,
+                synchronizedResources(),
+                TransactionSynchronizationManager.getSynchronizations());
+    }
+
+    /** Commits what callbacks have written on the connection of a finished transaction. Spring does that only after the last callback. */
+    static void commitLateWrites(Set<Object> resources) {
+        for (Connection connection :
+                HAS_JDBC ? Jdbc.connections(resources.stream()).toList() : List.<Connection>of()) {
+            try {
+                if (!connection.getAutoCommit()) {
+                    connection.commit();
+                }
+            } catch (SQLException e) {
+                LogFactory.getLog(Locked.class).warn("The writes after the end of a transaction were not committed", e);
+            }
+        }
+    }
+
+    @Override
+    public Caller callerOf(LockedCall call) {
+        return new CallerTransactions(call);
     }
 
     @Override
     public void checkData(LockedCall call) {
-        if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+        if (!isInTransaction()) {
             checkOutsideTransaction(call);
-        } else if (!isSuspendedBy(call)) {
-            checkInTransactionOfCaller(call.method());
+        } else if (!isSuspendedBy(call) || OpenTransaction.writable().size() > 1) {
+            checkInTransactionOfCaller(call);
         }
+    }
+
+    private static boolean isInTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                || OpenTransaction.writable().stream().anyMatch(OpenTransaction::isReported);
     }
 
     @Override
@@ -69,24 +113,29 @@ final class SpringTransactions implements Transactions {
         return hasPropagation(call, Propagation.REQUIRES_NEW, Propagation.NOT_SUPPORTED);
     }
 
-    private void checkInTransactionOfCaller(LockedMethod method) {
+    private void checkInTransactionOfCaller(LockedCall call) {
+        LockedMethod method = call.method();
         if (Stream.concat(jdbcConnections(), jpaConnections()).distinct().anyMatch(Snapshots::isKeptBy)) {
-            staleData.report(
-                    method,
-                    "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
-                    LOCK_FIRST + ", or give the transaction the isolation level READ_COMMITTED");
+            call.staleData()
+                    .report(
+                            method,
+                            "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
+                            LOCK_FIRST + ", or give the transaction the isolation level READ_COMMITTED");
         }
         if (HAS_MONGODB && MongoSnapshots.areKeptByThread()) {
-            staleData.report(
-                    method,
-                    "the MongoDB transaction of its caller keeps the snapshot of an operation from before the lock",
-                    LOCK_FIRST);
+            call.staleData()
+                    .report(
+                            method,
+                            "the MongoDB transaction of its caller keeps the snapshot of an operation from before the lock",
+                            LOCK_FIRST);
         }
         if (HAS_JPA && EntityManagers.mayHaveEntities()) {
-            staleData.report(
-                    method,
-                    "it runs in the transaction of its caller, whose entities were loaded before the lock",
-                    LOCK_FIRST + ", and set spring.jpa.open-in-view=false if the request loads entities before it");
+            call.staleData()
+                    .report(
+                            method,
+                            "it runs in the transaction of its caller, whose entities were loaded before the lock",
+                            LOCK_FIRST
+                                    + ", and set spring.jpa.open-in-view=false if the request loads entities before it");
         }
     }
 
@@ -95,16 +144,18 @@ final class SpringTransactions implements Transactions {
         boolean beginsTransaction =
                 hasPropagation(call, Propagation.REQUIRED, Propagation.REQUIRES_NEW, Propagation.NESTED);
         if (jpaConnections().anyMatch(Snapshots::isKeptBy) && (!beginsTransaction || EntityManagers.outlastScope())) {
-            staleData.report(
-                    call.method(),
-                    "the entity manager has used a connection without auto-commit outside a transaction, which keeps its snapshot",
-                    "set spring.jpa.open-in-view=false, or turn on auto-commit in the pool");
+            call.staleData()
+                    .report(
+                            call.method(),
+                            "the entity manager has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                            "set spring.jpa.open-in-view=false, or turn on auto-commit in the pool");
         }
         if (!beginsTransaction && jdbcConnections().anyMatch(Snapshots::isKeptBy)) {
-            staleData.report(
-                    call.method(),
-                    "its caller has used a connection without auto-commit outside a transaction, which keeps its snapshot",
-                    "add @Transactional to the locked method, or turn on auto-commit in the pool");
+            call.staleData()
+                    .report(
+                            call.method(),
+                            "its caller has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                            "add @Transactional to the locked method, or turn on auto-commit in the pool");
         }
     }
 
@@ -115,8 +166,8 @@ final class SpringTransactions implements Transactions {
                 && Stream.of(anyOf).anyMatch(each -> each.value() == transaction.getPropagationBehavior());
     }
 
-    private static Stream<Connection> jdbcConnections() {
-        return HAS_JDBC ? Jdbc.connections() : Stream.empty();
+    static Stream<Connection> jdbcConnections() {
+        return HAS_JDBC ? Jdbc.connections(resources(Object.class)) : Stream.empty();
     }
 
     private static Stream<Connection> jpaConnections() {
@@ -128,8 +179,8 @@ final class SpringTransactions implements Transactions {
         if (HAS_MYBATIS) {
             MyBatis.clearLocalCaches();
         }
-        if (HAS_JPA && !TransactionSynchronizationManager.isActualTransactionActive()) {
-            EntityManagers.refresh(call, staleData);
+        if (HAS_JPA && !isInTransaction()) {
+            EntityManagers.refresh(call, call.staleData());
         }
     }
 
@@ -137,8 +188,10 @@ final class SpringTransactions implements Transactions {
     private static final class Jdbc {
 
         /** Leaves out the handles of JPA, which would open a connection. */
-        static Stream<Connection> connections() {
-            return resources(ConnectionHolder.class)
+        static Stream<Connection> connections(Stream<Object> resources) {
+            return resources
+                    .filter(ConnectionHolder.class::isInstance)
+                    .map(ConnectionHolder.class::cast)
                     .filter(holder -> holder.getConnectionHandle() instanceof SimpleConnectionHandle)
                     .map(ConnectionHolder::getConnection);
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-/** Tells the application that a {@link Locked} method may get data that was read before its lock. Thread-safe. */
+/** Tells the application that a {@link Locked} method may get stale data, or let the next holder get it. Thread-safe. */
 final class StaleData {
 
     /** The values of the property {@code polylock.stale-data}. */
@@ -26,10 +26,19 @@ final class StaleData {
      * @throws IllegalStateException if the application prefers a refusal
      */
     void report(LockedMethod method, String cause, String remedy) {
-        String problem = "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy;
+        report(method, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
+    }
+
+    /** Warns or refuses the call. The problem is a sentence without its subject. */
+    void report(LockedMethod method, String problem) {
         if (reaction == Reaction.FAIL) {
             throw new IllegalStateException("@Locked refuses the call of " + method + ". It " + problem);
         }
+        warn(method, problem);
+    }
+
+    /** For a problem that shows too late for a refusal. */
+    void warn(LockedMethod method, String problem) {
         warnings.warn("The @Locked method " + method + " " + problem);
     }
 }

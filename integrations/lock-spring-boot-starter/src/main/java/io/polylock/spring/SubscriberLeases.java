@@ -43,6 +43,13 @@ final class SubscriberLeases {
                 .orElseGet(() -> new SubscriberLeases(Optional.empty(), Set.of()));
     }
 
+    /** Returns the leases for work that continues after its call. */
+    static SubscriberLeases holding(LockedCall call, List<HeldLocks> locks) {
+        SubscriberLeases leases = new SubscriberLeases(Optional.empty(), call.names());
+        leases.held.addAll(locks);
+        return leases;
+    }
+
     /** Returns all locks. */
     synchronized List<HeldLocks> add(List<HeldLocks> locks) {
         held.addAll(locks);

@@ -137,8 +137,11 @@ final class ThreadLeases {
                     .whenComplete(
                             (value, failure) -> Optional.ofNullable(failure).ifPresent(call.attempts()::failed));
             locks.forEach(several -> several.keepFor(work, call.names()));
-            // A copy, because cancel and orTimeout complete a future although its work continues.
-            return work.copy();
+            // A further stage, because cancel and orTimeout complete a future although its work continues.
+            return work.thenApply(value -> {
+                LateWork.report(call, value);
+                return value;
+            });
         } finally {
             ofRunningCalls.pop();
         }

@@ -5,10 +5,25 @@ package io.polylock.spring;
 interface Transactions {
 
     /** For applications without transactions. */
-    Transactions NONE = locks -> false;
+    Transactions NONE = call -> Caller.NONE;
 
-    /** Lets the transaction release the locks when it has ended. Returns false if there is no transaction. */
-    boolean postponeRelease(HeldLocks locks);
+    /** The transactions that are open when one call begins. */
+    interface Caller {
+
+        Caller NONE = locks -> false;
+
+        /** Runs inside the transaction of the method. Reports a transaction of the caller that will outlast the locks. */
+        default void beforeMethod() {}
+
+        /**
+         * Lets a transaction release the locks when it has ended. Returns false if the method cannot have written in one.
+         *
+         * @throws io.polylock.LeaseLostException if a transaction keeps them, but cannot roll back for their loss any more
+         */
+        boolean keep(HeldLocks locks);
+    }
+
+    Caller callerOf(LockedCall call);
 
     /** Returns true if the method suspends a transaction of its caller, whose data {@link #checkData} then leaves out. */
     default boolean isSuspendedBy(LockedCall call) {

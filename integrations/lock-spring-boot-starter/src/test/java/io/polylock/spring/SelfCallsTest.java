@@ -131,9 +131,8 @@ class SelfCallsTest {
 
     @Test
     void warnsOnceOfEachCallerWithoutTheLock(CapturedOutput log) {
-        runner.withBean("first", Wrong.class)
-                .withBean("second", Wrong.class)
-                .run(context -> assertThat(context).hasNotFailed());
+        runner.withBean("first", Wrong.class).withBean("second", Wrong.class).run(context -> assertThat(context)
+                .hasNotFailed());
 
         assertThat(pairs(log))
                 .containsExactlyInAnyOrder(
@@ -300,9 +299,8 @@ class SelfCallsTest {
 
     @Test
     void findsCallersInSupertypesAndPlainConfigurations(CapturedOutput log) {
-        runner.withBean(Handler.class)
-                .withUserConfiguration(PlainBeans.class)
-                .run(context -> assertThat(context).hasNotFailed());
+        runner.withBean(Handler.class).withUserConfiguration(PlainBeans.class).run(context -> assertThat(context)
+                .hasNotFailed());
 
         assertThat(pairs(log))
                 .containsExactlyInAnyOrder(
@@ -343,7 +341,9 @@ class SelfCallsTest {
 
                 @Override
                 public @Nullable InputStream getResourceAsStream(String name) {
-                    return name.contains("Unreadable") ? file.map(ByteArrayInputStream::new).orElse(null) : super.getResourceAsStream(name);
+                    return name.contains("Unreadable")
+                            ? file.map(ByteArrayInputStream::new).orElse(null)
+                            : super.getResourceAsStream(name);
                 }
             };
             runner.withClassLoader(loader)

@@ -174,7 +174,10 @@ class SpringBoot4CacheIT {
                     pauseWrites();
                     CompletableFuture.runAsync(
                                     () -> context.getBean(Shop.class).blocking(() -> cache.put("a", 1)),
-                                    connections.getRequiredNativeClient().getResources().eventExecutorGroup())
+                                    connections
+                                            .getRequiredNativeClient()
+                                            .getResources()
+                                            .eventExecutorGroup())
                             .get(LIMIT.toSeconds() / 2, TimeUnit.SECONDS);
                     assertThat(Application.isFree(manager, "stock")).isFalse();
                     resume();

@@ -3,6 +3,7 @@ package io.polylock.checks;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.polylock.spring.Locked;
@@ -56,8 +57,14 @@ final class SpringSurface {
     private static Stream<String> beans(JavaClass type) {
         return type.getMethods().stream()
                 .filter(method -> method.isAnnotatedWith(Bean.class) && !isHidden(method.getRawReturnType()))
-                .map(method -> "spring bean " + method.getName() + ": "
-                        + method.getRawReturnType().getSimpleName());
+                .flatMap(method -> namesOf(method)
+                        .map(name -> "spring bean " + name + ": "
+                                + method.getRawReturnType().getSimpleName()));
+    }
+
+    private static Stream<String> namesOf(JavaMethod bean) {
+        String[] names = bean.getAnnotationOfType(Bean.class).value();
+        return names.length == 0 ? Stream.of(bean.getName()) : Stream.of(names);
     }
 
     private static boolean isHidden(JavaClass type) {

@@ -30,7 +30,7 @@ class SameBeansIT {
     private static final String PROXY_CREATOR = "org.springframework.aop.config.internalAutoProxyCreator";
     private static final String TRANSACTION_ADVISOR =
             "org.springframework.transaction.config.internalTransactionAdvisor";
-    private static final String COMMIT_GUARD = "polylockReactiveCommitGuard";
+    private static final String INNER_ADVISOR = "polylockInnerAdvisor";
 
     /** The modules without the clients that they bring, so that each stack has its own versions of them. */
     private static final Pattern POLYLOCK = Pattern.compile(
@@ -71,8 +71,8 @@ class SameBeansIT {
         if (configuration.equals(Applications.WithLater.class.getName())) {
             assertThat(names).contains("polylockUser");
         }
-        if (names.contains(TRANSACTION_ADVISOR) && names.contains(COMMIT_GUARD)) {
-            assertThat(names).containsSubsequence(TRANSACTION_ADVISOR, COMMIT_GUARD);
+        if (names.contains(TRANSACTION_ADVISOR) && names.contains(INNER_ADVISOR)) {
+            assertThat(names).containsSubsequence(TRANSACTION_ADVISOR, INNER_ADVISOR);
         }
     }
 

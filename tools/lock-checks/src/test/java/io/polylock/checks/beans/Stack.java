@@ -22,7 +22,7 @@ record Stack(String boot, String name, List<String> artifacts, List<String> slic
         return Stream.of(
                         of("jdbc", "data-jdbc", JDBC_STORE).withSlices("jdbc.JdbcTest", "data.jdbc.DataJdbcTest"),
                         of("jpa", "data-jpa", JDBC_STORE).withSlices("orm.jpa.DataJpaTest"),
-                        of("r2dbc", "data-r2dbc", "polylockReactiveCommitGuard").withSlices("data.r2dbc.DataR2dbcTest"),
+                        of("r2dbc", "data-r2dbc", "polylockInnerAdvisor").withSlices("data.r2dbc.DataR2dbcTest"),
                         of("mongodb", "data-mongodb").withSlices("data.mongo.DataMongoTest"),
                         of("kafka", "org.springframework.kafka:spring-kafka"),
                         of("jooq", "jooq", JDBC_STORE).withSlices("jooq.JooqTest"),
@@ -43,7 +43,7 @@ record Stack(String boot, String name, List<String> artifacts, List<String> slic
                                         "jdbc.test.autoconfigure.JdbcTest",
                                         "data.jdbc.test.autoconfigure.DataJdbcTest"),
                         of("jpa", "data-jpa-test", JDBC_STORE).withSlices("data.jpa.test.autoconfigure.DataJpaTest"),
-                        of("r2dbc", "data-r2dbc-test", "polylockReactiveCommitGuard")
+                        of("r2dbc", "data-r2dbc-test", "polylockInnerAdvisor")
                                 .withSlices("data.r2dbc.test.autoconfigure.DataR2dbcTest"),
                         of("mongodb", "data-mongodb-test").withSlices("data.mongodb.test.autoconfigure.DataMongoTest"),
                         of("kafka", "kafka"),

@@ -9,18 +9,18 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
 
 /**
- * Adds the guard to the transaction managers of the application, because Spring Boot adds it only to its own. Without
+ * Adds the listener to the transaction managers of the application, because Spring Boot adds it only to its own. Without
  * {@link AopInfrastructureBean}, a post-processor makes Spring create all advisors and their dependencies too early.
  */
-final class LostLockGuardRegistrar implements BeanPostProcessor, AopInfrastructureBean {
+final class TransactionEventsRegistrar implements BeanPostProcessor, AopInfrastructureBean {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
         if (bean instanceof ConfigurableTransactionManager manager
-                && manager.getTransactionExecutionListeners().stream().noneMatch(LostLockGuard.class::isInstance)) {
+                && manager.getTransactionExecutionListeners().stream().noneMatch(TransactionEvents.class::isInstance)) {
             // A new list, because the present one may be immutable.
             List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
-            listeners.add(new LostLockGuard());
+            listeners.add(new TransactionEvents());
             manager.setTransactionExecutionListeners(listeners);
         }
         return bean;

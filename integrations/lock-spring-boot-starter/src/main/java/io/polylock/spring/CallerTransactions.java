@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Decides which transaction of the caller keeps the locks of a blocking call: the outermost one in which the method can write. */
+final class CallerTransactions implements Transactions.Caller {
+
+    private static final String CAUSE = "it can write in a transaction of its caller whose end the starter cannot see";
+    private static final String REMEDY =
+            "declare each transaction manager as a bean, or put the same @Locked on the method that begins the transaction";
+
+    private final LockedCall call;
+    private final Set<Object> resources = SpringTransactions.synchronizedResources();
+    private final boolean hasUnknownEnd = hasUnknownEnd();
+    // Volatile, because other advice may run the method on another thread.
+    private volatile boolean suspendedByMethod;
+    private volatile boolean methodHasTransaction;
+
+    CallerTransactions(LockedCall call) {
+        this.call = call;
+    }
+
+    private static boolean hasUnknownEnd() {
+        List<OpenTransaction> writable = OpenTransaction.writable();
+        if (!writable.isEmpty() && writable.get(0).isReported()) {
+            return writable.get(0).isWithinUnknownTransaction();
+        }
+        TransactionScope scope = SpringTransactions.scope();
+        // Spring commits the writes of callbacks after the last callback, and the starter does not know their
+        // connection.
+        boolean hasLateWrites = scope.kind() == TransactionScope.Kind.TRANSACTION
+                && scope.hasCallbacks()
+                && SpringTransactions.jdbcConnections().findAny().isPresent();
+        return hasLateWrites || (writable.isEmpty() && scope.hasOuterResources());
+    }
+
+    @Override
+    public void beforeMethod() {
+        Set<Object> ofMethod = SpringTransactions.synchronizedResources();
+        suspendedByMethod = !resources.isEmpty() && Collections.disjoint(resources, ofMethod);
+        methodHasTransaction = TransactionSynchronizationManager.isActualTransactionActive();
+        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
+            TransactionScope.checkOwnTransaction(call, resources, ofMethod);
+        } else if (hasUnknownEnd && !suspendedByMethod) {
+            call.reportEarlyRelease(CAUSE, REMEDY);
+        }
+    }
+
+    @Override
+    public boolean keep(HeldLocks locks) {
+        boolean hasScope = TransactionSynchronizationManager.isSynchronizationActive();
+        // Without a scope, the caller is a callback after the completion, which need not keep the locks of a new
+        // transaction.
+        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION || (suspendedByMethod && !hasScope)) {
+            return false;
+        }
+        List<OpenTransaction> writable = OpenTransaction.writable();
+        if (writable.isEmpty() && hasScope && mayWriteAtTheEndOfScope()) {
+            writable = List.of(OpenTransaction.ofCurrentScope());
+        }
+        if (writable.isEmpty()) {
+            return false;
+        }
+        writable.get(0).keep(locks);
+        writable.forEach(transaction -> transaction.use(locks));
+        if (!writable.get(0).isReported() && !suspendedByMethod && hasUnknownEnd()) {
+            call.warnOfEarlyRelease(CAUSE, REMEDY);
+        }
+        return true;
+    }
+
+    private boolean mayWriteAtTheEndOfScope() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                || (!methodHasTransaction && SpringTransactions.scope().hasCallbacks());
+    }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import io.polylock.LeaseLostException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * A transaction of a thread, and the locks that it keeps until its last callback has run. Spring shows only the innermost transaction,
+ * although a method can write in those of other transaction managers too.
+ */
+final class OpenTransaction {
+
+    /** The outermost first. */
+    private static final ThreadLocal<List<OpenTransaction>> OF_THREAD =
+            ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+
+    private enum Phase {
+        BEGINNING,
+        RUNNING,
+        COMPLETING
+    }
+
+    // In a field, and concurrent, because a JTA transaction may end on another thread.
+    private final List<OpenTransaction> ofThread = OF_THREAD.get();
+    /** Empty if no transaction manager has reported the beginning. */
+    private final Optional<TransactionExecution> execution;
+
+    private final Set<Object> outerResources = SpringTransactions.boundResources();
+    private Set<Object> ownResources = Set.of();
+    /** The own resources, and those that stayed bound when an inner transaction began. */
+    private final Set<Object> resources = Collections.newSetFromMap(new IdentityHashMap<>(4));
+
+    private final Queue<HeldLocks> used = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> releases = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger pendingCallbacks = new AtomicInteger();
+    private volatile Phase phase = Phase.BEGINNING;
+    private volatile boolean suspended;
+
+    private OpenTransaction(Optional<TransactionExecution> execution) {
+        this.execution = execution;
+        ofThread.add(this);
+    }
+
+    static void beforeBegin(TransactionExecution execution) {
+        List<OpenTransaction> outer = OF_THREAD.get();
+        if (!outer.isEmpty()) {
+            Set<Object> stillBound = SpringTransactions.synchronizedResources();
+            outer.forEach(transaction -> stillBound.removeAll(transaction.resources));
+            outer.get(outer.size() - 1).resources.addAll(stillBound);
+        }
+        var unused = new OpenTransaction(Optional.of(execution));
+    }
+
+    static Optional<OpenTransaction> of(TransactionExecution execution) {
+        return OF_THREAD.get().stream()
+                .filter(transaction -> transaction.execution.equals(Optional.of(execution)))
+                .findFirst();
+    }
+
+    /** Returns the transactions in which code on this thread can write, the outermost first. */
+    static List<OpenTransaction> writable() {
+        return OF_THREAD.get().stream().filter(OpenTransaction::isWritable).toList();
+    }
+
+    /** Follows the current scope of synchronization, whose beginning no transaction manager has reported. */
+    static OpenTransaction ofCurrentScope() {
+        return OF_THREAD.get().stream()
+                .filter(scope -> !scope.isReported() && !scope.suspended && scope.phase == Phase.RUNNING)
+                .findFirst()
+                .orElseGet(() -> new OpenTransaction(Optional.empty()).begin());
+    }
+
+    OpenTransaction begin() {
+        ownResources = SpringTransactions.boundResources();
+        ownResources.removeIf(outerResources::contains);
+        resources.addAll(ownResources);
+        phase = Phase.RUNNING;
+        registerLastCallback();
+        return this;
+    }
+
+    /** Returns those that the transaction manager has bound at the beginning: none with JTA. */
+    Set<Object> ownResources() {
+        return ownResources;
+    }
+
+    boolean isReported() {
+        return execution.isPresent();
+    }
+
+    /** Returns true if the transaction has begun within one that is still writable, and that no transaction manager has reported. */
+    boolean isWithinUnknownTransaction() {
+        return !Collections.disjoint(outerResources, SpringTransactions.synchronizedResources());
+    }
+
+    private boolean isWritable() {
+        if (!resources.isEmpty()) {
+            return !Collections.disjoint(resources, SpringTransactions.boundResources());
+        }
+        return phase != Phase.BEGINNING && isReported() && (!suspended || isJtaAroundLocalTransaction());
+    }
+
+    /** JTA binds no resource, and a transaction of another manager suspends only its callbacks. */
+    private boolean isJtaAroundLocalTransaction() {
+        int next = ofThread.indexOf(this) + 1;
+        return isJta() && next < ofThread.size() && !ofThread.get(next).isJta();
+    }
+
+    private boolean isJta() {
+        return execution.orElse(null) instanceof DefaultTransactionStatus status
+                && status.getTransaction().getClass().getName().endsWith(".JtaTransactionObject");
+    }
+
+    /** Lets the commit fail if one of the locks is lost. Throws at once if it is too late for that. */
+    void use(HeldLocks locks) {
+        used.add(locks);
+        if (phase == Phase.COMPLETING) {
+            locks.requireHeld();
+        }
+    }
+
+    /** Releases locks of this thread after the end. */
+    void keep(HeldLocks locks) {
+        ThreadLeases thread = ThreadLeases.current();
+        releases.add(() -> thread.release(locks));
+        if (phase == Phase.COMPLETING && !suspended) {
+            registerLastCallback();
+        }
+    }
+
+    /** @throws LeaseLostException if a lock is lost under which the transaction may have written */
+    void requireHeld() {
+        used.forEach(HeldLocks::requireHeld);
+    }
+
+    /** Has no effect the second time. */
+    void end(int status) {
+        if (!ofThread.remove(this)) {
+            return;
+        }
+        if (status != TransactionSynchronization.STATUS_COMMITTED) {
+            used.forEach(locks -> locks.attempts().notCommitted());
+        }
+        if (!releases.isEmpty() && status != TransactionSynchronization.STATUS_UNKNOWN) {
+            SpringTransactions.commitLateWrites(ownResources);
+        }
+        for (Runnable release : releases) {
+            try {
+                release.run();
+            } catch (LeaseLostException e) {
+                // It has no effect on the transaction any more, and the manager has logged the loss.
+            }
+        }
+    }
+
+    /** Spring calls callbacks of the lowest precedence in the order of their registration. */
+    private void registerLastCallback() {
+        if (TransactionSynchronizationManager.isSynchronizationActive()) {
+            pendingCallbacks.incrementAndGet();
+            TransactionSynchronizationManager.registerSynchronization(new Callback());
+        }
+    }
+
+    private final class Callback implements TransactionSynchronization {
+
+        @Override
+        public void suspend() {
+            suspended = true;
+        }
+
+        @Override
+        public void resume() {
+            suspended = false;
+        }
+
+        /** The other transactions have a {@link LostLockGuard}. */
+        @Override
+        public void beforeCommit(boolean readOnly) {
+            if (!isReported()) {
+                ThreadLeases.requireHeld();
+                requireHeld();
+            }
+        }
+
+        @Override
+        public void beforeCompletion() {
+            phase = Phase.COMPLETING;
+            afterCommit();
+        }
+
+        @Override
+        public void afterCommit() {
+            registerLastCallback();
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (pendingCallbacks.decrementAndGet() == 0) {
+                end(status);
+            }
+        }
+    }
+}

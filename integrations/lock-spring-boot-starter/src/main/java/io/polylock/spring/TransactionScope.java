@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * What Spring has bound to a thread or a subscriber.
+ *
+ * @param resources those that a transaction or a scope such as {@code SUPPORTS} has synchronized, also an outer one
+ * @param synchronizations those of the innermost scope
+ */
+record TransactionScope(Kind kind, Set<Object> resources, Collection<?> synchronizations) {
+
+    static final TransactionScope NONE = new TransactionScope(Kind.WITHOUT_TRANSACTION, Set.of(), Set.of());
+
+    /** They only close a connection. Compares names, because the classes are private. */
+    private static final Pattern CLOSING = Pattern.compile(
+            "org\\.(springframework|mybatis)\\..*(Connection|EntityManager|SqlSession|SpringSession)Synchronization");
+
+    enum Kind {
+        WITHOUT_TRANSACTION,
+        TRANSACTION
+    }
+
+    /** Returns true if code that may write runs at the end of the scope. */
+    boolean hasCallbacks() {
+        return synchronizations.stream()
+                .anyMatch(each -> !closesConnection(each) && each.getClass().getNestHost() != OpenTransaction.class);
+    }
+
+    TransactionScope without(TransactionScope earlier) {
+        return new TransactionScope(
+                kind,
+                resources,
+                synchronizations.stream()
+                        .filter(each -> !earlier.synchronizations.contains(each))
+                        .toList());
+    }
+
+    /** Each resource of a scope has a synchronization that closes it, except the resource of its transaction. */
+    boolean hasOuterResources() {
+        long closed = synchronizations.stream()
+                .filter(TransactionScope::closesConnection)
+                .count();
+        return resources.size() > closed + (kind == Kind.TRANSACTION ? 1 : 0);
+    }
+
+    private static boolean closesConnection(Object synchronization) {
+        return CLOSING.matcher(synchronization.getClass().getName()).matches();
+    }
+
+    /** Reports a method with {@link ReleaseAfter#OWN_TRANSACTION} whose transaction has not suspended all those of its caller. */
+    static void checkOwnTransaction(LockedCall call, Set<Object> ofCaller, Set<Object> ofMethod) {
+        if (!Collections.disjoint(ofCaller, ofMethod) && !ofCaller.containsAll(ofMethod)) {
+            call.reportEarlyRelease(
+                    "its caller has a transaction of another transaction manager, in which it can write too",
+                    "remove releaseAfter = OWN_TRANSACTION, or call the method outside of that transaction");
+        }
+    }
+}
