@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.combinations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.polylock.LockManager;
+import io.polylock.spring.Locked;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.test.util.ReflectionTestUtils;
+
+/** The one check of all combinations: nothing reaches a store after the release unless the starter has warned, and the lock gets free. */
+final class Judge implements AutoCloseable {
+
+    static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** What a combination accepts. */
+    enum Demand {
+        RULE,
+        RULE_OR_WARNING
+    }
+
+    private final ConfigurableApplicationContext context;
+    private final Logger logger = (Logger) LoggerFactory.getLogger(Locked.class);
+    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final List<String> faults = new ArrayList<>();
+    private volatile Journal journal;
+    private int combinations;
+    private int written;
+    private int warned;
+
+    Judge(Class<?> configuration) {
+        context = new SpringApplicationBuilder(configuration)
+                .web(WebApplicationType.NONE)
+                .properties(
+                        "spring.main.banner-mode=off",
+                        "spring.main.log-startup-info=false",
+                        "logging.level.org.springframework.transaction=off",
+                        "logging.level.reactor=off",
+                        "polylock.url=memory:" + configuration.getName(),
+                        "polylock.answer-within=30s")
+                .initializers(
+                        starting -> starting.getBeanFactory().registerSingleton("journals", (Journals) this::journal))
+                .run();
+        journal = new Journal(context.getBean(LockManager.class));
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setAdditive(false);
+    }
+
+    /** Gives the stores the journal of the current call. */
+    interface Journals {
+        Journal current();
+    }
+
+    private Journal journal() {
+        return journal;
+    }
+
+    ConfigurableApplicationContext context() {
+        return context;
+    }
+
+    /** @param call returns when all its steps are recorded */
+    void judge(String combination, Demand demand, Consumer<Journal> call) {
+        journal = new Journal(context.getBean(LockManager.class));
+        forgetWarnings();
+        call.accept(journal);
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!journal.isFree()) {
+            assertThat(deadline - System.nanoTime())
+                    .as("time for the release in " + combination)
+                    .isPositive();
+            LockSupport.parkNanos(50_000);
+        }
+        List<String> warnings = log.list.stream()
+                .map(ILoggingEvent::getFormattedMessage)
+                .filter(message -> message.contains("release its lock"))
+                .toList();
+        List<Journal.Entry> entries = journal.entries();
+        combinations++;
+        written += entries.isEmpty() ? 0 : 1;
+        warned += warnings.isEmpty() ? 0 : 1;
+        if (warnings.isEmpty() && entries.stream().anyMatch(entry -> entry.lock() == Journal.Lock.RELEASED)) {
+            faults.add(combination + " released early: " + entries);
+        } else if (!warnings.isEmpty() && demand == Demand.RULE) {
+            faults.add(combination + " only warned: " + warnings);
+        }
+    }
+
+    /** The starter logs a warning once, but it must excuse only the call that has caused it. */
+    private void forgetWarnings() {
+        log.list.clear();
+        if (context.containsBean("polylockStaleData")) {
+            Object warnings = ReflectionTestUtils.getField(context.getBean("polylockStaleData"), "warnings");
+            Object logged = ReflectionTestUtils.getField(Objects.requireNonNull(warnings), "logged");
+            ((Set<?>) Objects.requireNonNull(logged)).clear();
+        }
+    }
+
+    void requireNoFault() {
+        String figures = combinations + " combinations, " + written + " with writes, " + warned + " with a warning, "
+                + faults.size() + " wrong";
+        System.out.println(figures);
+        faults.forEach(System.out::println);
+        assertThat(faults.stream().limit(10)).as(figures).isEmpty();
+        assertThat(written).as(figures).isGreaterThan(combinations / 3);
+    }
+
+    @Override
+    public void close() {
+        logger.setAdditive(true);
+        logger.detachAppender(log);
+        context.close();
+    }
+}
