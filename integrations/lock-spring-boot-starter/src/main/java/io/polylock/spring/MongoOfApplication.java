@@ -78,14 +78,15 @@ final class MongoOfApplication {
                 client.getDatabase(database), new MongoOptions(properties.collection(), properties.retention()));
     }
 
-    /** Has the minimum and the read timeout of a client from a URL, and one more connection for the change stream. */
+    /** Has the minimum and the timeouts of a client from a URL, and one more connection for the change stream. */
     private MongoClient copy(MongoClient application) {
         if (!(application instanceof MongoClientImpl original)) {
             return connections.share(MongoClient.class, application, "what MongoClients.create returns");
         }
         int size = connections.poolSize(DEFAULT_POOL_SIZE) + 1;
         MongoClientSettings settings = MongoClientSettings.builder(original.getSettings())
-                .applyToConnectionPoolSettings(pool -> pool.minSize(1).maxSize(size))
+                .applyToConnectionPoolSettings(
+                        pool -> pool.minSize(1).maxSize(size).maxWaitTime(2, TimeUnit.SECONDS))
                 .applyToSocketSettings(socket -> socket.readTimeout(2, TimeUnit.SECONDS))
                 .build();
         return connections.own(MongoClients.create(settings), MongoClient::close);
