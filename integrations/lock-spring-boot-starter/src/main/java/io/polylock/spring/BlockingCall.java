@@ -35,10 +35,8 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         if (acquired.isPresent()) {
             return runAndRelease(joined, acquired.get());
         }
-        watchMethod(
-                joined.stream().allMatch(thread::isInCallWith)
-                        ? Transactions.Caller.NONE
-                        : transactions.callerOf(call));
+        boolean endsWithOuterCall = joined.stream().allMatch(thread::isInCallWith);
+        watchMethod(endsWithOuterCall ? Transactions.Caller.NONE : transactions.callerOf(call));
         return attempt(() -> thread.run(call, joined));
     }
 

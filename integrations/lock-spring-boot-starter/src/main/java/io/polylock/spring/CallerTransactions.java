@@ -15,7 +15,7 @@ final class CallerTransactions implements Transactions.Caller {
 
     private final LockedCall call;
     private final Set<Object> resources = SpringTransactions.synchronizedResources();
-    private final boolean hasUnknownEnd = hasUnknownEnd();
+    private final boolean hadUnknownEndAtStart = hasUnknownEnd();
     // Volatile, because other advice may run the method on another thread.
     private volatile boolean suspendedByMethod;
     private volatile boolean methodHasTransaction;
@@ -30,8 +30,7 @@ final class CallerTransactions implements Transactions.Caller {
             return writable.get(0).isWithinUnknownTransaction();
         }
         TransactionScope scope = SpringTransactions.scope();
-        // Spring commits the writes of callbacks after the last callback, and the starter does not know their
-        // connection.
+        // Spring commits the writes of callbacks after the last one. Only a bean shows which connection that is.
         boolean hasLateWrites = scope.kind() == TransactionScope.Kind.TRANSACTION
                 && scope.hasCallbacks()
                 && SpringTransactions.jdbcConnections().findAny().isPresent();
@@ -45,7 +44,7 @@ final class CallerTransactions implements Transactions.Caller {
         methodHasTransaction = TransactionSynchronizationManager.isActualTransactionActive();
         if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
             TransactionScope.checkOwnTransaction(call, resources, ofMethod);
-        } else if (hasUnknownEnd && !suspendedByMethod) {
+        } else if (hadUnknownEndAtStart && !suspendedByMethod) {
             call.reportEarlyRelease(CAUSE, REMEDY);
         }
     }

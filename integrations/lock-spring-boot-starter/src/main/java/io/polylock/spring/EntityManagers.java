@@ -21,13 +21,12 @@ final class EntityManagers {
 
     private EntityManagers() {}
 
-    static void refresh(LockedCall call, StaleData staleData) {
+    static void refresh(LockedCall call) {
         for (EntityManager entityManager : open(ofThread()).toList()) {
             hibernate(entityManager)
                     .ifPresentOrElse(
-                            session -> session.refresh(call, staleData),
-                            () -> staleData.report(
-                                    call.method(), "the starter can refresh entities only with Hibernate", REMEDY));
+                            session -> session.refresh(call),
+                            () -> call.reportStaleData("the starter can refresh entities only with Hibernate", REMEDY));
         }
     }
 

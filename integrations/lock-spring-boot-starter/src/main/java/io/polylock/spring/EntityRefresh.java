@@ -58,13 +58,12 @@ final class EntityRefresh {
     }
 
     /** Throws {@link OptimisticLockingFailureException} if an entity is outdated and cannot be updated. */
-    void run(StaleData staleData) {
+    void run() {
         if (entities.isEmpty()) {
             return;
         }
         if (session.isTransactionInProgress()) {
-            staleData.report(
-                    call.method(),
+            call.reportStaleData(
                     "its entity manager has a transaction that Spring has not begun",
                     "begin it within the locked method");
             return;
@@ -81,7 +80,7 @@ final class EntityRefresh {
             collections().stream()
                     .collect(Collectors.groupingBy(LoadedCollection::persister))
                     .forEach((persister, group) -> compareCollections(stored, persister, group));
-            doubts.forEach(cause -> staleData.report(call.method(), cause, EntityManagers.REMEDY));
+            doubts.forEach(cause -> call.reportStaleData(cause, EntityManagers.REMEDY));
             outdatedCollections.forEach(LoadedCollection::reload);
             copiesOfOutdated.forEach((instance, copy) -> update(Objects.requireNonNull(entities.get(instance)), copy));
             reloadSetsWithChangedHashes();

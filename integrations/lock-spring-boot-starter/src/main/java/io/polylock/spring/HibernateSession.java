@@ -58,7 +58,7 @@ record HibernateSession(SessionImplementor session) {
         });
     }
 
-    void refresh(LockedCall call, StaleData staleData) {
-        new EntityRefresh(session, call).run(staleData);
+    void refresh(LockedCall call) {
+        new EntityRefresh(session, call).run();
     }
 }

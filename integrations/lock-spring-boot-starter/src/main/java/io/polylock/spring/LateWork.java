@@ -3,7 +3,7 @@ package io.polylock.spring;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.util.ConcurrentModificationException;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,12 +49,16 @@ final class LateWork {
     private static final Pattern RESPONSE = Pattern.compile(
             "org\\.springframework\\.web\\.(reactive|servlet)\\.(function\\.(?!client).*|result\\.view\\.DefaultRendering)");
 
+    private static final Pattern WRAPPER =
+            Pattern.compile("java\\.util\\.Collections\\$(Unmodifiable|Synchronized|Checked)");
+
     // The limits of the search, because it runs in every call.
     private static final int DEPTH = 4;
     private static final int ELEMENTS = 10;
 
     private enum Role {
         VALUE,
+        COLLECTION,
         CONTAINER,
         WORK
     }
@@ -83,14 +87,14 @@ final class LateWork {
     static List<Object> in(@Nullable Object value) {
         try {
             return value == null ? List.of() : in(value, DEPTH).toList();
-        } catch (ConcurrentModificationException e) {
-            return List.of(); // The collection is shared with other threads, and so not a result of this call alone.
+        } catch (RuntimeException e) {
+            return List.of(); // Another thread may change a collection, and the search must not fail a correct call.
         }
     }
 
     private static Stream<Object> in(Object value, int depth) {
         Role role = ROLES.computeIfAbsent(value.getClass(), LateWork::roleOf);
-        if (role == Role.WORK && !(value instanceof Future<?> future && future.isDone())) {
+        if (role == Role.WORK && !isDone(value)) {
             return Stream.of(value);
         }
         return depth == 0
@@ -98,25 +102,37 @@ final class LateWork {
                 : partsOf(value, role).filter(Objects::nonNull).flatMap(part -> in(part, depth - 1));
     }
 
-    /** Leaves out other collections, because those of JPA would load their elements. */
+    /** A minimal stage does not answer {@code isDone} itself. */
+    private static boolean isDone(Object work) {
+        return work instanceof CompletableFuture<?> stage
+                ? stage.toCompletableFuture().isDone()
+                : work instanceof Future<?> future && future.isDone();
+    }
+
     private static Stream<?> partsOf(Object value, Role role) {
-        String name = value.getClass().getName();
         if (value instanceof Optional<?> optional) {
             return optional.stream();
         } else if (value instanceof CompletableFuture<?> done) {
-            return Stream.ofNullable(done.exceptionally(failure -> null).join());
-        } else if (value instanceof Map<?, ?> map && (map instanceof HashMap || name.startsWith("java.util."))) {
-            return map.values().stream().limit(ELEMENTS);
-        } else if (value instanceof List<?> list
-                && (name.startsWith("java.util.Array") || name.startsWith("java.util.Immutable"))) {
-            return list.stream().limit(ELEMENTS);
+            return Stream.ofNullable(
+                    done.toCompletableFuture().exceptionally(failure -> null).join());
+        } else if (value instanceof Object[] array) {
+            return Stream.of(array).limit(ELEMENTS);
+        } else if (role == Role.COLLECTION) {
+            return (value instanceof Map<?, ?> map ? map.values() : (Collection<?>) value)
+                    .stream().limit(ELEMENTS);
         }
         return role == Role.CONTAINER
                 ? supertypes(value.getClass())
                         .flatMap(type -> Stream.of(type.getDeclaredFields()))
                         .filter(LateWork::isReadable)
-                        .map(field -> ReflectionUtils.getField(field, value))
+                        .map(field -> read(field, value))
                 : Stream.empty();
+    }
+
+    /** The model of a view is a wrapper, which the search would leave out. */
+    private static @Nullable Object read(Field field, Object container) {
+        Object part = ReflectionUtils.getField(field, container);
+        return part instanceof Map<?, ?> model && field.getName().equals("model") ? new HashMap<>(model) : part;
     }
 
     private static boolean isReadable(Field field) {
@@ -133,11 +149,21 @@ final class LateWork {
                 || names.contains("org.springframework.http.HttpEntity")) {
             return Role.CONTAINER;
         }
+        if ((Map.class.isAssignableFrom(type) || Collection.class.isAssignableFrom(type)) && isPlain(type)) {
+            return Role.COLLECTION;
+        }
         // A page of Spring Data is an Iterable and a Supplier.
         boolean isLazy =
                 !Iterable.class.isAssignableFrom(type) && names.stream().anyMatch(LAZY.asMatchPredicate());
         boolean isFunction = type.isHidden() || (type.isAnonymousClass() && type.getInterfaces().length > 0);
         return isLazy || isFunction ? Role.WORK : type.isRecord() ? Role.CONTAINER : Role.VALUE;
+    }
+
+    /** Leaves out the collections of libraries, and the wrappers of the JDK, because those of JPA would load their elements. */
+    private static boolean isPlain(Class<?> collection) {
+        return HashMap.class.isAssignableFrom(collection)
+                || (collection.getName().startsWith("java.util.")
+                        && !WRAPPER.matcher(collection.getName()).lookingAt());
     }
 
     /** The class itself may be a lambda, or differ between the calls of a method. */

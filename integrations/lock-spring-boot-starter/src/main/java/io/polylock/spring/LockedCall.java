@@ -49,6 +49,12 @@ record LockedCall(
     }
 
     /** @throws IllegalStateException if the application prefers a refusal to a warning */
+    void reportStaleData(String cause, String remedy) {
+        staleData.report(
+                method, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
+    }
+
+    /** @throws IllegalStateException if the application prefers a refusal to a warning */
     void reportEarlyRelease(String cause, String remedy) {
         staleData.report(method, earlyRelease(cause, remedy));
     }

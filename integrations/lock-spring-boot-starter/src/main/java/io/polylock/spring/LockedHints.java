@@ -51,7 +51,11 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
                 .registerTypeIfPresent(
                         loader,
                         "org.springframework.data.mongodb.core.MongoDatabaseFactorySupport",
-                        type -> type.withField("mongoClient"));
+                        type -> type.withField("mongoClient"))
+                .registerTypeIfPresent(
+                        loader,
+                        "org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
+                        type -> type.withField(SpringTransactions.RESTORES_AUTO_COMMIT));
         for (Class<?> feature : BackendFeature.class.getPermittedSubclasses()) {
             hints.proxies().registerJdkProxy(feature);
             hints.reflection().registerType(feature, MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -41,7 +41,7 @@ final class ManagerLifetime implements SmartInitializingSingleton, ApplicationLi
     @Override
     public void afterSingletonsInstantiated() {
         beans.getBeanProvider(LockManager.class).ifUnique(methods::checkAgainst);
-        Stream.of(Transactions.class, ObservationRegistry.class)
+        Stream.of(Transactions.class, StaleData.class, ObservationRegistry.class)
                 .forEach(type -> beans.getBeanProvider(type).getIfUnique());
         names(LockManager.class)
                 .filter(name -> !OF_STARTER.contains(name) && beans.containsSingleton(name))

@@ -34,10 +34,9 @@ final class OpenTransaction {
 
     // In a field, and concurrent, because a JTA transaction may end on another thread.
     private final List<OpenTransaction> ofThread = OF_THREAD.get();
-    /** Empty if no transaction manager has reported the beginning. */
     private final Optional<TransactionExecution> execution;
 
-    private final Set<Object> outerResources = SpringTransactions.boundResources();
+    private final Set<Object> boundBefore = SpringTransactions.boundResources();
     private Set<Object> ownResources = Set.of();
     /** The own resources, and those that stayed bound when an inner transaction began. */
     private final Set<Object> resources = Collections.newSetFromMap(new IdentityHashMap<>(4));
@@ -50,7 +49,12 @@ final class OpenTransaction {
 
     private OpenTransaction(Optional<TransactionExecution> execution) {
         this.execution = execution;
-        ofThread.add(this);
+    }
+
+    private static OpenTransaction addToThread(Optional<TransactionExecution> execution) {
+        OpenTransaction transaction = new OpenTransaction(execution);
+        transaction.ofThread.add(transaction);
+        return transaction;
     }
 
     static void beforeBegin(TransactionExecution execution) {
@@ -60,7 +64,7 @@ final class OpenTransaction {
             outer.forEach(transaction -> stillBound.removeAll(transaction.resources));
             outer.get(outer.size() - 1).resources.addAll(stillBound);
         }
-        var unused = new OpenTransaction(Optional.of(execution));
+        addToThread(Optional.of(execution));
     }
 
     static Optional<OpenTransaction> of(TransactionExecution execution) {
@@ -79,12 +83,12 @@ final class OpenTransaction {
         return OF_THREAD.get().stream()
                 .filter(scope -> !scope.isReported() && !scope.suspended && scope.phase == Phase.RUNNING)
                 .findFirst()
-                .orElseGet(() -> new OpenTransaction(Optional.empty()).begin());
+                .orElseGet(() -> addToThread(Optional.empty()).begin());
     }
 
     OpenTransaction begin() {
         ownResources = SpringTransactions.boundResources();
-        ownResources.removeIf(outerResources::contains);
+        ownResources.removeIf(boundBefore::contains);
         resources.addAll(ownResources);
         phase = Phase.RUNNING;
         registerLastCallback();
@@ -96,13 +100,14 @@ final class OpenTransaction {
         return ownResources;
     }
 
+    /** Returns false for a scope such as {@code SUPPORTS}, and if the transaction manager is no bean and so lacks {@link TransactionEvents}. */
     boolean isReported() {
         return execution.isPresent();
     }
 
     /** Returns true if the transaction has begun within one that is still writable, and that no transaction manager has reported. */
     boolean isWithinUnknownTransaction() {
-        return !Collections.disjoint(outerResources, SpringTransactions.synchronizedResources());
+        return !Collections.disjoint(boundBefore, SpringTransactions.synchronizedResources());
     }
 
     private boolean isWritable() {
@@ -119,8 +124,15 @@ final class OpenTransaction {
     }
 
     private boolean isJta() {
-        return execution.orElse(null) instanceof DefaultTransactionStatus status
-                && status.getTransaction().getClass().getName().endsWith(".JtaTransactionObject");
+        return ofManager()
+                .filter(object -> object.getClass().getName().endsWith(".JtaTransactionObject"))
+                .isPresent();
+    }
+
+    private Optional<Object> ofManager() {
+        return execution
+                .filter(DefaultTransactionStatus.class::isInstance)
+                .map(status -> ((DefaultTransactionStatus) status).getTransaction());
     }
 
     /** Lets the commit fail if one of the locks is lost. Throws at once if it is too late for that. */
@@ -153,8 +165,8 @@ final class OpenTransaction {
         if (status != TransactionSynchronization.STATUS_COMMITTED) {
             used.forEach(locks -> locks.attempts().notCommitted());
         }
-        if (!releases.isEmpty() && status != TransactionSynchronization.STATUS_UNKNOWN) {
-            SpringTransactions.commitLateWrites(ownResources);
+        if (!releases.isEmpty()) {
+            ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources));
         }
         for (Runnable release : releases) {
             try {
@@ -165,7 +177,7 @@ final class OpenTransaction {
         }
     }
 
-    /** Spring calls callbacks of the lowest precedence in the order of their registration. */
+    /** Spring calls callbacks of the lowest precedence in the order of their registration, and each phase can register further ones. */
     private void registerLastCallback() {
         if (TransactionSynchronizationManager.isSynchronizationActive()) {
             pendingCallbacks.incrementAndGet();
@@ -197,7 +209,7 @@ final class OpenTransaction {
         @Override
         public void beforeCompletion() {
             phase = Phase.COMPLETING;
-            afterCommit();
+            registerLastCallback();
         }
 
         @Override

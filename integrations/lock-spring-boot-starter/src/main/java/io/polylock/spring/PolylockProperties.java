@@ -34,7 +34,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param sharePool Whether the locks use the DataSource, MongoClient or RedissonClient itself, where they compete with the
  *     application for connections.
  * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
- * @param staleData Whether a @Locked method that may get data from before its lock causes a warning, or fails without running.
+ * @param staleData Whether a @Locked method that may get data from before its lock, or release the lock before its work has ended, causes a warning or fails.
  */
 @ConfigurationProperties("polylock")
 record PolylockProperties(

@@ -24,7 +24,7 @@ final class ReactiveWork {
 
     private static final Duration POLL = Duration.ofMillis(2);
 
-    private enum Method {
+    private enum MethodState {
         NOT_STARTED,
         IN_TRANSACTION,
         WITHOUT_TRANSACTION,
@@ -34,7 +34,7 @@ final class ReactiveWork {
     private final LockedCall call;
     private final TransactionScope caller;
     private final CompletableFuture<Void> cancellation = new CompletableFuture<>();
-    private Method method = Method.NOT_STARTED;
+    private MethodState method = MethodState.NOT_STARTED;
     private boolean stopped;
 
     ReactiveWork(LockedCall call, TransactionScope caller) {
@@ -58,6 +58,7 @@ final class ReactiveWork {
         Duration ttl = Collections.max(
                 call.locks().values().stream().map(LockSettings::ttl).toList());
         return Flux.range(0, Integer.MAX_VALUE)
+                // Emits a value when the wait is over.
                 .concatMap(polls -> {
                     Duration waited = POLL.multipliedBy(polls);
                     List<Phase> open = ReactiveCommits.phasesOf(first, end);
@@ -77,7 +78,7 @@ final class ReactiveWork {
 
     /** The subscriber has cancelled. */
     void cancel() {
-        if (stop() == Method.WITHOUT_TRANSACTION
+        if (stop() == MethodState.WITHOUT_TRANSACTION
                 && call.locks().values().stream().anyMatch(lock -> lock.mode() == LockMode.WRITE)) {
             call.warnOfEarlyRelease(
                     "its Flux was cancelled outside a transaction, where a write that is on its way still arrives",
@@ -86,13 +87,13 @@ final class ReactiveWork {
     }
 
     /** Cancels the work unless the result of the method has ended. Returns the state that it has met. */
-    Method stop() {
-        Method met;
+    MethodState stop() {
+        MethodState met;
         synchronized (this) {
             stopped = true;
             met = method;
         }
-        if (met != Method.ENDED) {
+        if (met != MethodState.ENDED) {
             cancellation.complete(null);
         }
         return met;
@@ -115,14 +116,14 @@ final class ReactiveWork {
 
     /** The result fails if a lock is lost at its end, so that its transaction does not commit. */
     private Flux<Object> watch(Publisher<?> result, SubscriberLeases leases) {
-        Mono<Object> end = Mono.defer(() -> enter(Method.ENDED));
+        Mono<Object> end = Mono.defer(() -> enter(MethodState.ENDED));
         return ReactiveTransactions.scope()
                 .flatMap(scope -> {
                     ReactiveTransactions.checkBeforeMethod(call, caller, scope);
                     return enter(
                             scope.kind() == TransactionScope.Kind.TRANSACTION
-                                    ? Method.IN_TRANSACTION
-                                    : Method.WITHOUT_TRANSACTION);
+                                    ? MethodState.IN_TRANSACTION
+                                    : MethodState.WITHOUT_TRANSACTION);
                 })
                 .thenMany(Flux.<Object>from(result))
                 .doOnNext(value -> {
@@ -136,7 +137,7 @@ final class ReactiveWork {
     }
 
     /** Never completes after a stop, so that the cancellation comes before a commit. */
-    private Mono<Object> enter(Method next) {
+    private Mono<Object> enter(MethodState next) {
         synchronized (this) {
             if (!stopped) {
                 method = next;

@@ -19,7 +19,7 @@ import reactor.util.context.Context;
 /** Keeps the locks of a call for a WebFlux response whose body is a {@code Mono}. A {@code Flux} is left out, because it may be endless. */
 final class ResponseBodies {
 
-    private static final boolean HAS_WEBFLUX = ClassUtils.isPresent(
+    static final boolean HAS_WEBFLUX = ClassUtils.isPresent(
             "org.springframework.web.reactive.function.server.ServerResponse", ResponseBodies.class.getClassLoader());
 
     /** WebFlux writes a response at once, unless a filter drops it. */
@@ -53,7 +53,8 @@ final class ResponseBodies {
     private static boolean isResponse(Object value) {
         return value instanceof ResponseEntity<?> entity
                 ? value.getClass() == ResponseEntity.class && entity.getBody() instanceof Mono
-                : value instanceof ServerResponse && !NativeDetector.inNativeImage(); // It lacks the proxy.
+                : value instanceof ServerResponse
+                        && !NativeDetector.inNativeImage(); // A native image cannot create its proxy.
     }
 
     /** Returns a response whose body runs under the locks, or else the value itself. */
@@ -78,7 +79,7 @@ final class ResponseBodies {
         return Mono.defer(() -> {
             if (!taken.compareAndSet(false, true)) {
                 call.reportEarlyRelease(
-                        "the body of its response has started late or twice",
+                        "the body of its response has started twice, or more than 3 s after the method",
                         "do the work before the response is built");
                 return body;
             }

@@ -43,7 +43,12 @@ enum ResultKind {
                     case "reactor.core.publisher.Flux", "org.reactivestreams.Publisher" -> FLUX;
                     default -> VALUE;
                 };
-        requireComplete(kind == VALUE ? type : type.getGeneric(), description);
+        ResolvableType value = kind == VALUE ? type : type.getGeneric();
+        boolean bodyRunsUnderLock = kind == MONO
+                && value.toClass().getName().equals("org.springframework.http.ResponseEntity")
+                && value.getGeneric().toClass() == type.toClass()
+                && ResponseBodies.HAS_WEBFLUX;
+        requireComplete(bodyRunsUnderLock ? value.getGeneric(0, 0) : value, description);
         return kind;
     }
 

@@ -60,16 +60,20 @@ final class SelfCalls {
     }
 
     void warn() {
-        for (Class<?> type : types.values()) {
-            try {
-                for (Executable caller : callersIn(type)) {
-                    followed.clear();
-                    follow(caller, callOf(caller, Set.of(0)));
-                }
-            } catch (RuntimeException | LinkageError e) {
-                // A native image has no class files, and ASM may not understand those of a later Java.
-                LogFactory.getLog(Locked.class).debug("Cannot look for calls of @Locked methods in " + type, e);
-            }
+        types.values()
+                .forEach(type -> ifReadable(type, () -> callersIn(type)
+                        .forEach(caller -> ifReadable(caller, () -> {
+                            followed.clear();
+                            follow(caller, callOf(caller, Set.of(0)));
+                        }))));
+    }
+
+    /** A native image has no class files, and ASM may not understand those of a later Java. */
+    private static void ifReadable(Object code, Runnable search) {
+        try {
+            search.run();
+        } catch (RuntimeException | LinkageError e) {
+            LogFactory.getLog(Locked.class).debug("Cannot look for calls of @Locked methods in " + code, e);
         }
     }
 

@@ -64,7 +64,7 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
         if (!needed) {
             watchAll();
         }
-        remedy.ifPresent(text -> call.staleData().report(call.method(), CAUSE, text));
+        remedy.ifPresent(text -> call.reportStaleData(CAUSE, text));
     }
 
     @Override

@@ -6,10 +6,11 @@ import java.sql.SQLException;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.apache.commons.logging.LogFactory;
 import org.mybatis.spring.SqlSessionHolder;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.TransactionDefinition;
@@ -30,6 +31,8 @@ final class SpringTransactions implements Transactions {
     private static final boolean HAS_MYBATIS =
             isPresent("org.apache.ibatis.session.SqlSession", "org.mybatis.spring.SqlSessionHolder");
     private static final boolean HAS_MONGODB = isPresent("com.mongodb.client.ClientSession", MongoSnapshots.HOLDER);
+
+    static final String RESTORES_AUTO_COMMIT = "mustRestoreAutoCommit";
 
     private static final String LOCK_FIRST = "put all @Locked annotations on the method that begins the transaction";
 
@@ -75,16 +78,23 @@ final class SpringTransactions implements Transactions {
                 TransactionSynchronizationManager.getSynchronizations());
     }
 
-    /** Commits what callbacks have written on the connection of a finished transaction. Spring does that only after the last callback. */
-    static void commitLateWrites(Set<Object> resources) {
-        for (Connection connection :
-                HAS_JDBC ? Jdbc.connections(resources.stream()).toList() : List.<Connection>of()) {
+    /**
+     * Commits what callbacks have written on the connection of a finished transaction, if Spring is about to do that by turning auto-commit
+     * on again. No callback follows that step, and only the transaction object of Spring knows whether it will come.
+     */
+    static void commitLateWrites(Object transaction, Set<Object> resources) {
+        if (!HAS_JDBC) {
+            return;
+        }
+        for (Connection connection : Jdbc.connections(resources.stream()).toList()) {
             try {
-                if (!connection.getAutoCommit()) {
-                    connection.commit();
+                DirectFieldAccessor fields = new DirectFieldAccessor(transaction);
+                if (fields.isReadableProperty(RESTORES_AUTO_COMMIT)
+                        && Objects.equals(fields.getPropertyValue(RESTORES_AUTO_COMMIT), true)) {
+                    connection.setAutoCommit(true);
                 }
             } catch (SQLException e) {
-                LogFactory.getLog(Locked.class).warn("The writes after the end of a transaction were not committed", e);
+                // Spring makes the same call next, and logs its failure.
             }
         }
     }
@@ -114,28 +124,20 @@ final class SpringTransactions implements Transactions {
     }
 
     private void checkInTransactionOfCaller(LockedCall call) {
-        LockedMethod method = call.method();
         if (Stream.concat(jdbcConnections(), jpaConnections()).distinct().anyMatch(Snapshots::isKeptBy)) {
-            call.staleData()
-                    .report(
-                            method,
-                            "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
-                            LOCK_FIRST + ", or give the transaction the isolation level READ_COMMITTED");
+            call.reportStaleData(
+                    "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
+                    LOCK_FIRST + ", or give the transaction the isolation level READ_COMMITTED");
         }
         if (HAS_MONGODB && MongoSnapshots.areKeptByThread()) {
-            call.staleData()
-                    .report(
-                            method,
-                            "the MongoDB transaction of its caller keeps the snapshot of an operation from before the lock",
-                            LOCK_FIRST);
+            call.reportStaleData(
+                    "the MongoDB transaction of its caller keeps the snapshot of an operation from before the lock",
+                    LOCK_FIRST);
         }
         if (HAS_JPA && EntityManagers.mayHaveEntities()) {
-            call.staleData()
-                    .report(
-                            method,
-                            "it runs in the transaction of its caller, whose entities were loaded before the lock",
-                            LOCK_FIRST
-                                    + ", and set spring.jpa.open-in-view=false if the request loads entities before it");
+            call.reportStaleData(
+                    "it runs in the transaction of its caller, whose entities were loaded before the lock",
+                    LOCK_FIRST + ", and set spring.jpa.open-in-view=false if the request loads entities before it");
         }
     }
 
@@ -144,18 +146,14 @@ final class SpringTransactions implements Transactions {
         boolean beginsTransaction =
                 hasPropagation(call, Propagation.REQUIRED, Propagation.REQUIRES_NEW, Propagation.NESTED);
         if (jpaConnections().anyMatch(Snapshots::isKeptBy) && (!beginsTransaction || EntityManagers.outlastScope())) {
-            call.staleData()
-                    .report(
-                            call.method(),
-                            "the entity manager has used a connection without auto-commit outside a transaction, which keeps its snapshot",
-                            "set spring.jpa.open-in-view=false, or turn on auto-commit in the pool");
+            call.reportStaleData(
+                    "the entity manager has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                    "set spring.jpa.open-in-view=false, or turn on auto-commit in the pool");
         }
         if (!beginsTransaction && jdbcConnections().anyMatch(Snapshots::isKeptBy)) {
-            call.staleData()
-                    .report(
-                            call.method(),
-                            "its caller has used a connection without auto-commit outside a transaction, which keeps its snapshot",
-                            "add @Transactional to the locked method, or turn on auto-commit in the pool");
+            call.reportStaleData(
+                    "its caller has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                    "add @Transactional to the locked method, or turn on auto-commit in the pool");
         }
     }
 
@@ -180,7 +178,7 @@ final class SpringTransactions implements Transactions {
             MyBatis.clearLocalCaches();
         }
         if (HAS_JPA && !isInTransaction()) {
-            EntityManagers.refresh(call, call.staleData());
+            EntityManagers.refresh(call);
         }
     }
 

@@ -8,7 +8,7 @@ final class StaleData {
     enum Reaction {
         /** The starter logs a warning once for each method and cause, and the method runs. */
         WARN,
-        /** The call throws {@link IllegalStateException}, and the method does not run. */
+        /** The call throws {@link IllegalStateException}: before the method, or instead of its result. */
         FAIL
     }
 
@@ -19,17 +19,7 @@ final class StaleData {
         this.reaction = reaction;
     }
 
-    /**
-     * Warns or refuses the call.
-     *
-     * @param cause completes "because", and is the same text for all calls of the method
-     * @throws IllegalStateException if the application prefers a refusal
-     */
-    void report(LockedMethod method, String cause, String remedy) {
-        report(method, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
-    }
-
-    /** Warns or refuses the call. The problem is a sentence without its subject. */
+    /** Warns or refuses the call. The problem is a sentence without its subject, and the same for all calls of the method. */
     void report(LockedMethod method, String problem) {
         if (reaction == Reaction.FAIL) {
             throw new IllegalStateException("@Locked refuses the call of " + method + ". It " + problem);

@@ -34,12 +34,16 @@ final class TransactionEvents implements TransactionExecutionListener {
 
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-        beforeRollback(transaction);
+        completing(transaction);
         LostLockGuard.beforeCommit(transaction);
     }
 
     @Override
     public void beforeRollback(TransactionExecution transaction) {
+        completing(transaction);
+    }
+
+    private static void completing(TransactionExecution transaction) {
         if (transaction instanceof ReactiveTransaction) {
             ReactiveCommits.completing(transaction);
         }

@@ -61,7 +61,8 @@ final class UrlLogin {
         }
         if (!given.isEmpty()) {
             throw new InvalidSetupException(
-                    "polylock.url has another " + part + " than the property for it", "remove one of the two");
+                    "polylock.url contains a " + part + " that differs from polylock.username or polylock.password",
+                    "remove one of the two");
         }
         return encoded(property);
     }

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.data.domain.PageImpl;
+import org.springframework.http.ResponseEntity;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.reactive.function.server.ServerResponse;
+import reactor.core.publisher.Mono;
+
+/** What the generated combinations do not judge: refusals, and that correct applications stay as they are. */
+class EarlyReleaseTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @AutoClose
+    private static final ConfigurableApplicationContext CONTEXT = Application.start(
+            Setup.class, "polylock.url=memory:EarlyReleaseTest", "polylock.stale-data=fail", "polylock.wait-for=30s");
+
+    private final Orders orders = CONTEXT.getBean(Orders.class);
+    private final TransactionTemplate transaction =
+            new TransactionTemplate(CONTEXT.getBean(JdbcTransactionManager.class));
+
+    @ImportAutoConfiguration(PolylockAutoConfiguration.class)
+    @EnableTransactionManagement
+    @Import(Orders.class)
+    static class Setup {
+        @Bean
+        HikariDataSource withoutAutoCommit() {
+            HikariDataSource pool = new HikariDataSource();
+            pool.setJdbcUrl("jdbc:h2:mem:EarlyReleaseTest");
+            pool.setAutoCommit(false);
+            new JdbcTemplate(pool).execute("CREATE TABLE orders (id int)");
+            return pool;
+        }
+
+        @Bean
+        JdbcTransactionManager transactions(HikariDataSource pool) {
+            return new JdbcTransactionManager(pool);
+        }
+    }
+
+    static class Orders {
+        private final JdbcTemplate database;
+
+        Orders(HikariDataSource pool) {
+            database = new JdbcTemplate(pool);
+        }
+
+        @Locked("orders")
+        @Transactional
+        public Object add(int id, Object result) {
+            database.update("INSERT INTO orders VALUES (?)", id);
+            return result;
+        }
+
+        @Locked("orders")
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void inNewTransaction() {}
+
+        public boolean has(int id) {
+            return !database.queryForList("SELECT id FROM orders WHERE id = ?", id)
+                    .isEmpty();
+        }
+
+        @Locked("responses")
+        public Mono<ResponseEntity<Mono<String>>> respond(Mono<String> body) {
+            return Mono.just(ResponseEntity.accepted().header("X-Order", "1").body(body));
+        }
+
+        @Locked("responses")
+        public Mono<String> nested() {
+            return ReactiveLease.get().map(Lease::lockName);
+        }
+    }
+
+    private record Box(Object content) {}
+
+    static Stream<Object> finishedResults() {
+        Map<String, String> unloaded = new AbstractMap<>() {
+            @Override
+            public Set<Entry<String, String>> entrySet() {
+                throw new AssertionError("the search has loaded a collection");
+            }
+        };
+        return Stream.of(
+                        LocalDate.EPOCH,
+                        new PageImpl<>(List.of("a")),
+                        Comparator.naturalOrder(),
+                        CompletableFuture.completedStage("a"),
+                        Collections.unmodifiableMap(unloaded),
+                        org.springframework.web.servlet.function.ServerResponse.ok()
+                                .build(),
+                        org.springframework.web.servlet.function.ServerResponse.ok()
+                                .body("a"),
+                        ServerResponse.ok()
+                                .render("view", Map.of("a", "b"))
+                                .toFuture()
+                                .join())
+                .map(Box::new);
+    }
+
+    static Stream<Object> unfinishedResults() {
+        CompletableFuture<String> running = new CompletableFuture<>();
+        return Stream.of(
+                        Collections.singletonList(running),
+                        Set.of(running.minimalCompletionStage()),
+                        new CompletableFuture<?>[] {running},
+                        List.of("a").iterator(),
+                        org.springframework.web.servlet.function.ServerResponse.async(running),
+                        ServerResponse.ok()
+                                .render("view", Map.of("a", Mono.never()))
+                                .toFuture()
+                                .join())
+                .map(Box::new);
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("finishedResults")
+    void aFinishedResultIsReturnedAsItIs(Object result) {
+        assertThat(orders.add(1, result) == result).isTrue();
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("unfinishedResults")
+    void anUnfinishedResultIsRefusedAndRollsTheTransactionBack(Object result) {
+        assertThatIllegalStateException()
+                .isThrownBy(() -> orders.add(2, result))
+                .withMessageContainingAll("Orders.add", "work that runs later");
+
+        assertThat(orders.has(2)).isFalse();
+    }
+
+    @Test
+    void aRefusedStreamIsClosed() {
+        AtomicBoolean closed = new AtomicBoolean();
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> orders.add(3, Stream.of("a").onClose(() -> closed.set(true))));
+
+        assertThat(closed).isTrue();
+    }
+
+    private void afterCompletion(Runnable callback) {
+        transaction.executeWithoutResult(
+                status -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int outcome) {
+                        callback.run();
+                    }
+                }));
+    }
+
+    private static boolean isFree(String name) {
+        return Application.isFree(CONTEXT.getBean(LockManager.class), name);
+    }
+
+    @Test
+    void theStarterDoesNotCommitWhatSpringDrops() {
+        AtomicBoolean written = new AtomicBoolean();
+
+        afterCompletion(() -> written.set(orders.add(4, "a").equals("a") && orders.has(4)));
+
+        assertThat(List.of(written.get(), orders.has(4), isFree("orders"))).containsExactly(true, false, true);
+    }
+
+    @Test
+    void aFinishedTransactionDoesNotKeepTheLockOfANewOne() {
+        AtomicBoolean free = new AtomicBoolean();
+
+        afterCompletion(() -> {
+            orders.inNewTransaction();
+            free.set(isFree("orders"));
+        });
+
+        assertThat(free).isTrue();
+    }
+
+    private ResponseEntity<Mono<String>> respond() {
+        return orders.respond(orders.nested()).blockOptional(PATIENCE).orElseThrow();
+    }
+
+    @Test
+    void theBodyOfAResponseSharesTheLockWithNestedCalls() {
+        ResponseEntity<Mono<String>> response = respond();
+
+        assertThat(response.getStatusCode().value()).isEqualTo(202);
+        assertThat(response.getHeaders().getFirst("X-Order")).isEqualTo("1");
+        assertThat(Objects.requireNonNull(response.getBody()).block(PATIENCE)).isEqualTo("responses");
+    }
+
+    @Test
+    void aResponseThatIsNotWrittenFreesItsLock() {
+        Mono<String> dropped = Objects.requireNonNull(respond().getBody());
+
+        assertThat(orders.nested().block(PATIENCE)).isEqualTo("responses");
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> dropped.block(PATIENCE))
+                .withMessageContaining("more than 3 s");
+    }
+}
