@@ -333,6 +333,8 @@
               <excludes>
                 <!-- Only the profile mongodb runs them, and this class path has no Spring Data MongoDB. -->
                 <exclude>**/Mongo*</exclude>
+                <!-- they run on the oldest and the newest line -->
+                <exclude>**/*CombinationsTest.java</exclude>
                 <!-- the default -->
                 <exclude>**/*$*</exclude>
               </excludes>
