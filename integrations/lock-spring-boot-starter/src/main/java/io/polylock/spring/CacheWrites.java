@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The writes to caches that are on their way. A release waits for all of them, because a {@link Locked} method may have written on
@@ -27,6 +28,10 @@ final class CacheWrites {
         });
         PENDING.add(end);
         var unused = end.thenRun(() -> PENDING.remove(end));
+        // A later read or immediate eviction of the method would overtake the write. Background writes imply Reactor.
+        if (ThreadLeases.holdsLocks() && !needCurrentThread() && !Schedulers.isInNonBlockingThread()) {
+            end.join();
+        }
     }
 
     static boolean arePending() {

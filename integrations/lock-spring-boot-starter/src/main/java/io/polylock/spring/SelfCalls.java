@@ -34,6 +34,10 @@ import org.springframework.util.ClassUtils;
  */
 final class SelfCalls {
 
+    /** The annotations by which Spring calls a private method on the bean itself. */
+    private static final Set<String> CALLBACKS =
+            Set.of("PostConstruct", "PreDestroy", "Autowired", "Inject", "Resource", "Value");
+
     private final Class<?> beanType;
     private final Map<Method, LockedDeclaration> locked;
     private final OneTimeWarnings warnings;
@@ -87,7 +91,9 @@ final class SelfCalls {
     private boolean isCalledFromOutside(Method method) {
         return (method.getModifiers() & (Modifier.STATIC | Modifier.FINAL | Modifier.ABSTRACT)) == 0
                 && (Modifier.isPrivate(method.getModifiers())
-                        ? method.getAnnotations().length > 0
+                        ? Stream.of(method.getAnnotations())
+                                .anyMatch(each ->
+                                        CALLBACKS.contains(each.annotationType().getSimpleName()))
                         : Proxy.isProxyClass(beanType) || specific(method).equals(method));
     }
 

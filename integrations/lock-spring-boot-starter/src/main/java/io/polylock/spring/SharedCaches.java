@@ -5,6 +5,7 @@ import java.lang.reflect.AccessibleObject;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -102,16 +103,18 @@ final class SharedCaches implements BeanPostProcessor, SmartInitializingSingleto
         }
         ReflectionUtils.doWithFields(
                 part.getClass(),
-                field -> {
-                    Object value = field.get(part);
-                    // Only the collections of the JDK, because others may be remote.
-                    Object[] parts =
-                            value instanceof Collection<?> all && all.getClass().getClassLoader() == null
-                                    ? all.toArray()
-                                    : new Object[] {value};
-                    Stream.of(parts).forEach(each -> find(each, seen));
-                },
+                field -> Stream.of(partsOf(field.get(part))).forEach(each -> find(each, seen)),
                 AccessibleObject::trySetAccessible);
+    }
+
+    /** Opens only the collections and maps of the JDK, because others may be remote. */
+    private static Object[] partsOf(@Nullable Object value) {
+        if (value instanceof Map<?, ?> map && map.getClass().getClassLoader() == null) {
+            return map.values().toArray();
+        }
+        return value instanceof Collection<?> all && all.getClass().getClassLoader() == null
+                ? all.toArray()
+                : Stream.ofNullable(value).toArray();
     }
 
     private static boolean mayHaveWriter(Object part) {

@@ -18,6 +18,7 @@ import java.net.MalformedURLException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -73,14 +74,9 @@ class RedisConnectionsIT {
                 .setTimeout(30_000)
                 .setConnectionPoolSize(1)
                 .setConnectionMinimumIdleSize(1);
-        return starter.withBean(
-                RedissonClient.class,
-                () -> {
-                    RedissonClient client = Redisson.create(config);
-                    config.useSingleServer().setDatabase(4); // as for a second client
-                    return client;
-                },
-                bean -> bean.setDestroyMethodName("shutdown"));
+        RedissonClient client = Redisson.create(config);
+        config.useSingleServer().setDatabase(4); // as for a second client
+        return starter.withBean(RedissonClient.class, () -> client, bean -> bean.setDestroyMethodName("shutdown"));
     }
 
     @Test
@@ -95,6 +91,24 @@ class RedisConnectionsIT {
                     .isTrue();
             assertThat(connections()).allMatch(line -> line.contains(" db=3 "));
             blocked.cancel(true);
+        });
+    }
+
+    @Test
+    void theThreadsOfTheLocksAreDaemonsAndEndWithTheContext() {
+        ApplicationContextRunner application = withRedisson();
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        application.run(context -> {
+            assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                    .isTrue();
+            List<Thread> threads = Thread.getAllStackTraces().keySet().stream()
+                    .filter(thread ->
+                            !before.contains(thread) && thread.getName().contains("redisson"))
+                    .toList();
+            assertThat(threads).isNotEmpty().allMatch(Thread::isDaemon);
+
+            context.close();
+            Eventually.until(PATIENCE, () -> threads.stream().noneMatch(Thread::isAlive));
         });
     }
 

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -22,6 +23,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.OverridingClassLoader;
+import org.springframework.core.env.Environment;
 import org.springframework.data.projection.DefaultMethodInvokingMethodInterceptor;
 
 /** The warnings about calls of {@link Locked} methods that bypass the proxy. */
@@ -87,6 +89,12 @@ class SelfCallsTest {
             };
         }
 
+        @Autowired
+        @SuppressWarnings("UnusedMethod") // Spring calls it.
+        private void inject(Environment environment) {
+            pay(environment.getActiveProfiles().length);
+        }
+
         public void viaStatic() {
             payWith(1, this);
         }
@@ -143,6 +151,7 @@ class SelfCallsTest {
                         "Wrong.lambda(long) > Payments.pay(long)",
                         "Wrong.reference() > Payments.pay(long)",
                         "Wrong.anonymous() > Payments.pay(long)",
+                        "Wrong.inject(Environment) > Payments.pay(long)",
                         "Wrong.viaStatic() > Payments.pay(long)",
                         "Wrong.otherKey(long) > Payments.pay(long)",
                         "Wrong.otherName(long) > Payments.pay(long)",
@@ -195,6 +204,7 @@ class SelfCallsTest {
             all();
         }
 
+        @Deprecated
         private void helper(long id) {
             if (id > 0) {
                 helper(id - 1);

@@ -11,6 +11,7 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -31,6 +32,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.support.CompositeCacheManager;
+import org.springframework.cache.support.NoOpCacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.data.redis.cache.RedisCacheManager;
@@ -144,6 +146,34 @@ class SpringBoot4CacheIT {
                         context,
                         shop -> transactions.executeWithoutResult(status -> shop.blocking(
                                 () -> cache(context.getBean(CacheManager.class)).put("a", 1)))));
+    }
+
+    @Test
+    void aLockedMethodContinuesOnlyAfterItsWrite() {
+        runner.withBean(CacheManager.class, () -> RedisCacheManager.create(connections))
+                .run(context -> assertKeepsTheLock(
+                        context,
+                        shop -> shop.blocking(() -> {
+                            cache(context.getBean(CacheManager.class)).put("a", 1);
+                            assertThat(redis.ask("GET", "stock::a")).doesNotContain("old");
+                        })));
+    }
+
+    static class Tenants extends NoOpCacheManager {
+        private final Map<String, CacheManager> managers = Map.of("acme", RedisCacheManager.create(connections));
+
+        @Override
+        public Cache getCache(String name) {
+            return cache(Objects.requireNonNull(managers.get("acme")));
+        }
+    }
+
+    @Test
+    void aManagerInAMapKeepsTheLock() {
+        runner.withBean(Tenants.class).run(context -> {
+            Cache cache = cache(context.getBean(CacheManager.class));
+            assertKeepsTheLock(context, shop -> shop.blocking(() -> cache.put("a", 1)));
+        });
     }
 
     @EnableCaching
