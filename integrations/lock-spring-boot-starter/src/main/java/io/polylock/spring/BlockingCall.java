@@ -112,6 +112,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         call.aroundMethod(method -> {
             caller.beforeMethod();
             Object result = method.proceed();
+            caller.afterMethod();
             if (!(result instanceof CompletionStage)) {
                 LateWork.report(call, result);
             }

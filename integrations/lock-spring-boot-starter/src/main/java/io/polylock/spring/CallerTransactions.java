@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -19,6 +20,7 @@ final class CallerTransactions implements Transactions.Caller {
     // Volatile, because other advice may run the method on another thread.
     private volatile boolean suspendedByMethod;
     private volatile boolean methodHasTransaction;
+    private volatile Runnable checkEntities = () -> {};
 
     CallerTransactions(LockedCall call) {
         this.call = call;
@@ -34,7 +36,7 @@ final class CallerTransactions implements Transactions.Caller {
         boolean hasLateWrites = scope.kind() == TransactionScope.Kind.TRANSACTION
                 && scope.hasCallbacks()
                 && SpringTransactions.jdbcConnections().findAny().isPresent();
-        return hasLateWrites || (writable.isEmpty() && scope.hasOuterResources());
+        return hasLateWrites || (writable.stream().allMatch(OpenTransaction::isFinishing) && scope.hasOuterResources());
     }
 
     @Override
@@ -47,17 +49,30 @@ final class CallerTransactions implements Transactions.Caller {
         } else if (hadUnknownEndAtStart && !suspendedByMethod) {
             call.reportEarlyRelease(CAUSE, REMEDY);
         }
+        if (SpringTransactions.scopeKind() == TransactionScope.Kind.TRANSACTION
+                && OpenTransaction.writable().isEmpty()) {
+            OpenTransaction.ofCurrentScope(); // The method may have joined a transaction that Spring has not begun.
+        }
+        if (SpringTransactions.HAS_JPA) {
+            checkEntities = EntityManagers.watchOutsideTransaction(call);
+        }
+    }
+
+    @Override
+    public void afterMethod() {
+        checkEntities.run();
     }
 
     @Override
     public boolean keep(HeldLocks locks) {
-        boolean hasScope = TransactionSynchronizationManager.isSynchronizationActive();
-        // Without a scope, the caller is a callback after the completion, which need not keep the locks of a new
-        // transaction.
-        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION || (suspendedByMethod && !hasScope)) {
+        if (call.method().releaseAfter() == ReleaseAfter.OWN_TRANSACTION) {
             return false;
         }
-        List<OpenTransaction> writable = OpenTransaction.writable();
+        List<OpenTransaction> writable = new ArrayList<>(OpenTransaction.writable());
+        // Only the innermost read-only transaction keeps locks, for the sake of its later queries.
+        writable.subList(0, Math.max(0, writable.size() - 1)).removeIf(OpenTransaction::isReadOnly);
+        writable.removeIf(CallerTransactions::tryToSettle);
+        boolean hasScope = TransactionSynchronizationManager.isSynchronizationActive();
         if (writable.isEmpty() && hasScope && mayWriteAtTheEndOfScope()) {
             writable = List.of(OpenTransaction.ofCurrentScope());
         }
@@ -69,6 +84,15 @@ final class CallerTransactions implements Transactions.Caller {
         if (!writable.get(0).isReported() && !suspendedByMethod && hasUnknownEnd()) {
             call.warnOfEarlyRelease(CAUSE, REMEDY);
         }
+        return true;
+    }
+
+    /** A finished transaction need not keep the locks of its listeners, unless a further callback completes another resource. */
+    private static boolean tryToSettle(OpenTransaction transaction) {
+        if (!transaction.isReported() || !transaction.isFinishing() || transaction.hasFurtherResources()) {
+            return false;
+        }
+        transaction.commitLateWrites();
         return true;
     }
 

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
 /** The entity managers of the current thread. With open-in-view, they outlast its transactions and keep their entities. */
@@ -28,6 +29,36 @@ final class EntityManagers {
                             session -> session.refresh(call),
                             () -> call.reportStaleData("the starter can refresh entities only with Hibernate", REMEDY));
         }
+    }
+
+    /**
+     * Watches the entity managers that are in no transaction, and whose changes a later transaction would write. That of a scope such as
+     * {@code SUPPORTS} is closed before.
+     *
+     * @return the check after the method
+     */
+    static Runnable watchOutsideTransaction(LockedCall call) {
+        boolean isInListener = TransactionSynchronizationManager.isActualTransactionActive();
+        List<HibernateSession> sessions = open(ofThread()
+                        .filter(holder -> isInListener || !holder.isSynchronizedWithTransaction()))
+                .flatMap(entityManager -> hibernate(entityManager).stream())
+                .filter(session -> !session.session().isTransactionInProgress())
+                .toList();
+        String remedy =
+                "put @Transactional on the locked method, with REQUIRES_NEW if a transactional event listener calls it";
+        if (isInListener && sessions.stream().anyMatch(HibernateSession::lacksAutoCommit)) {
+            call.reportEarlyRelease(
+                    "it runs on the connection of a finished transaction, which has no auto-commit", remedy);
+        }
+        long before =
+                sessions.stream().mapToLong(HibernateSession::pendingChanges).sum();
+        return () -> {
+            if (sessions.stream().mapToLong(HibernateSession::pendingChanges).sum() > before) {
+                call.reportEarlyRelease(
+                        "it has changed entities outside a transaction, so that they are written later or never",
+                        remedy);
+            }
+        };
     }
 
     /** Only Hibernate can tell that it has none. */

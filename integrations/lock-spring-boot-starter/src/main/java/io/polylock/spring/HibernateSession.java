@@ -4,9 +4,12 @@ package io.polylock.spring;
 import jakarta.persistence.EntityManager;
 import jakarta.transaction.Synchronization;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.hibernate.FlushMode;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.hibernate.resource.transaction.spi.TransactionCoordinator;
 
@@ -26,6 +29,25 @@ record HibernateSession(SessionImplementor session) {
     Optional<Connection> connection() {
         LogicalConnectionImplementor logical = session.getJdbcCoordinator().getLogicalConnection();
         return logical.isPhysicallyConnected() ? Optional.of(logical.getPhysicalConnection()) : Optional.empty();
+    }
+
+    boolean lacksAutoCommit() {
+        try {
+            return connection().isPresent() && !connection().get().getAutoCommit();
+        } catch (SQLException e) {
+            return false; // The method cannot write on this connection either.
+        }
+    }
+
+    /** Counts the entities that the next flush would insert, update or delete. */
+    long pendingChanges() {
+        return session.isClosed()
+                ? 0
+                : Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
+                        .filter(each -> each.getValue().getStatus() != Status.READ_ONLY)
+                        .filter(each -> !each.getValue().isExistsInDatabase()
+                                || new LoadedEntity(session, each.getKey(), each.getValue()).hasPendingChange())
+                        .count();
     }
 
     boolean flushesAtCommit() {

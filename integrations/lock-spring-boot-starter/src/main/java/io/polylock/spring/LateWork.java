@@ -4,6 +4,7 @@ package io.polylock.spring;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,7 +156,8 @@ final class LateWork {
         // A page of Spring Data is an Iterable and a Supplier.
         boolean isLazy =
                 !Iterable.class.isAssignableFrom(type) && names.stream().anyMatch(LAZY.asMatchPredicate());
-        boolean isFunction = type.isHidden() || (type.isAnonymousClass() && type.getInterfaces().length > 0);
+        boolean isFunction = !Comparator.class.isAssignableFrom(type)
+                && (type.isHidden() || (type.isAnonymousClass() && type.getInterfaces().length > 0));
         return isLazy || isFunction ? Role.WORK : type.isRecord() ? Role.CONTAINER : Role.VALUE;
     }
 

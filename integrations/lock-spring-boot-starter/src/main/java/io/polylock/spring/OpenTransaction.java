@@ -2,6 +2,8 @@
 package io.polylock.spring;
 
 import io.polylock.LeaseLostException;
+import jakarta.transaction.Status;
+import jakarta.transaction.SystemException;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -113,20 +116,42 @@ final class OpenTransaction {
     private boolean isWritable() {
         if (!resources.isEmpty()) {
             return !Collections.disjoint(resources, SpringTransactions.boundResources());
+        } else if (!isReported()) {
+            return isFinishing(); // Spring leaves its end to a JTA transaction that the application has begun.
         }
-        return phase != Phase.BEGINNING && isReported() && (!suspended || isJtaAroundLocalTransaction());
+        return phase != Phase.BEGINNING && (!suspended || isJtaAroundLocalTransaction());
+    }
+
+    /** Returns true if Spring has made its commit or rollback, and calls the last callbacks. */
+    boolean isFinishing() {
+        return phase == Phase.COMPLETING && !suspended && !TransactionSynchronizationManager.isSynchronizationActive();
+    }
+
+    /** Returns true if a resource has joined the transaction after its beginning, and is still bound. */
+    boolean hasFurtherResources() {
+        return SpringTransactions.synchronizedResources().stream()
+                .anyMatch(each -> !ownResources.contains(each) && !boundBefore.contains(each));
+    }
+
+    boolean isReadOnly() {
+        return execution.filter(TransactionExecution::isReadOnly).isPresent();
     }
 
     /** JTA binds no resource, and a transaction of another manager suspends only its callbacks. */
     private boolean isJtaAroundLocalTransaction() {
-        int next = ofThread.indexOf(this) + 1;
-        return isJta() && next < ofThread.size() && !ofThread.get(next).isJta();
+        return isJta()
+                && ofThread.stream().dropWhile(each -> each != this).skip(1).noneMatch(OpenTransaction::isJta)
+                && ofManager().filter(Jta::isOnThread).isPresent();
     }
 
     private boolean isJta() {
         return ofManager()
                 .filter(object -> object.getClass().getName().endsWith(".JtaTransactionObject"))
                 .isPresent();
+    }
+
+    void commitLateWrites() {
+        ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources));
     }
 
     private Optional<Object> ofManager() {
@@ -166,7 +191,7 @@ final class OpenTransaction {
             used.forEach(locks -> locks.attempts().notCommitted());
         }
         if (!releases.isEmpty()) {
-            ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources));
+            commitLateWrites();
         }
         for (Runnable release : releases) {
             try {
@@ -182,6 +207,19 @@ final class OpenTransaction {
         if (TransactionSynchronizationManager.isSynchronizationActive()) {
             pendingCallbacks.incrementAndGet();
             TransactionSynchronizationManager.registerSynchronization(new Callback());
+        }
+    }
+
+    /** A class of its own, because the application may lack JTA. */
+    private static final class Jta {
+
+        static boolean isOnThread(Object transaction) {
+            try {
+                return ((JtaTransactionObject) transaction).getUserTransaction().getStatus()
+                        != Status.STATUS_NO_TRANSACTION;
+            } catch (SystemException e) {
+                return true; // A longer hold is safe.
+            }
         }
     }
 

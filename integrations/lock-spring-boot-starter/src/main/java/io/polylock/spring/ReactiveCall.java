@@ -28,7 +28,8 @@ final class ReactiveCall {
     private final SubscriberLeases inner;
     private final TransactionScope scope;
     private final ReactiveWork work;
-    private volatile boolean abandoned;
+    /** Completes when the subscriber of a Mono has returned from its signal. */
+    private final CompletableFuture<Void> delivered = new CompletableFuture<>();
 
     /** Has the context in which the subscriber sees the end: that of the work's last signal, or else its own. */
     private volatile ReactorWorker lastWorker;
@@ -85,10 +86,14 @@ final class ReactiveCall {
     private static Mono<Object> untilItsEnd(LockedCall call, ThreadContext caller, TransactionScope scope) {
         return Mono.create(sink -> {
             ReactiveCall reactiveCall = new ReactiveCall(call, caller, scope, sink.contextView());
-            sink.onCancel(reactiveCall::stopWaiting);
+            sink.onCancel(() -> {
+                reactiveCall.stopWaiting();
+                reactiveCall.work.abandon();
+            });
             var unused = reactiveCall
                     .run()
                     .singleOrEmpty()
+                    .doFinally(signal -> reactiveCall.delivered.complete(null))
                     .subscribe(sink::success, sink::error, sink::success, Context.of(sink.contextView()));
         });
     }
@@ -109,10 +114,11 @@ final class ReactiveCall {
         List<HeldLocks> locks = inner.add(List.of(acquired));
         CallLeases leases = CallLeases.of(locks, call.names());
         leases.all().forEach(lease -> lease.onLost(cause -> work.stop()));
-        Mono<Object> check =
-                acquired.leases().isEmpty() ? Mono.empty() : ReactiveTransactions.checkAfterMethod(call, scope);
+        // An outer call that holds all the locks also takes care of their release.
+        boolean isNested = acquired.leases().isEmpty();
+        Mono<Void> check = isNested ? Mono.empty() : ReactiveTransactions.checkAfterMethod(call, scope);
         return work.run(caller.call(this::runMethod).doOnTerminate(() -> lastWorker = new ReactorWorker(call)))
-                .map(value -> abandoned ? value : ResponseBodies.runUnderLock(call, locks, value))
+                .map(value -> isNested ? value : ResponseBodies.runUnderLock(call, locks, value, delivered))
                 .onErrorResume(failure -> check.then(Mono.error(failure)))
                 .concatWith(check)
                 .concatWith(Mono.fromRunnable(inner::requireHeld))
@@ -129,7 +135,6 @@ final class ReactiveCall {
     }
 
     private void stopWaiting() {
-        abandoned = true;
         acquisition.complete(Optional.empty());
     }
 

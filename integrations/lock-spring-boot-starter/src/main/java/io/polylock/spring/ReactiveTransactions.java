@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
@@ -13,7 +14,7 @@ import reactor.core.publisher.Mono;
 /** Keeps locks outside reactive transactions. */
 final class ReactiveTransactions {
 
-    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+    static final boolean ARE_AVAILABLE = ClassUtils.isPresent(
             "org.springframework.transaction.ReactiveTransaction", ReactiveTransactions.class.getClassLoader());
 
     private static final String REMEDY = "put the same @Locked on the method that begins the transaction";
@@ -22,7 +23,7 @@ final class ReactiveTransactions {
 
     /** Emits what Spring has bound to the subscriber. */
     static Mono<TransactionScope> scope() {
-        return HAS_TRANSACTIONS ? Spring.scope() : Mono.just(TransactionScope.NONE);
+        return ARE_AVAILABLE ? Spring.scope() : Mono.just(TransactionScope.NONE);
     }
 
     /** Returns true if the call runs in a transaction of its caller. */
@@ -55,27 +56,34 @@ final class ReactiveTransactions {
     }
 
     /** Warns if the method has added callbacks to a scope of its caller that outlasts the call. */
-    static <T> Mono<T> checkAfterMethod(LockedCall call, TransactionScope caller) {
+    static Mono<Void> checkAfterMethod(LockedCall call, TransactionScope caller) {
         return scope().filter(scope -> scope.kind() == TransactionScope.Kind.WITHOUT_TRANSACTION)
                 .map(scope -> scope.without(caller))
                 .filter(TransactionScope::hasCallbacks)
-                .flatMap(scope -> Mono.fromRunnable(() -> call.warnOfEarlyRelease(
+                .doOnNext(scope -> call.warnOfEarlyRelease(
                         "it has registered a callback that runs when the SUPPORTS or NOT_SUPPORTED method of its caller ends",
-                        "put @Transactional on the locked method, or the same @Locked on that caller")));
+                        "put @Transactional on the locked method, or the same @Locked on that caller"))
+                .then();
     }
 
     /** A class of its own, because the application may lack spring-tx. */
-    private static final class Spring {
+    static final class Spring {
+
+        private Spring() {}
 
         static Mono<TransactionScope> scope() {
             return TransactionContextManager.currentContext()
-                    .map(context -> new TransactionScope(
-                            context.isActualTransactionActive()
-                                    ? TransactionScope.Kind.TRANSACTION
-                                    : TransactionScope.Kind.WITHOUT_TRANSACTION,
-                            Set.copyOf(context.getResources().values()),
-                            List.copyOf(Objects.requireNonNullElse(context.getSynchronizations(), List.of()))))
+                    .map(Spring::scopeOf)
                     .onErrorReturn(NoTransactionException.class, TransactionScope.NONE);
+        }
+
+        static TransactionScope scopeOf(TransactionContext context) {
+            return new TransactionScope(
+                    context.isActualTransactionActive()
+                            ? TransactionScope.Kind.TRANSACTION
+                            : TransactionScope.Kind.WITHOUT_TRANSACTION,
+                    Set.copyOf(context.getResources().values()),
+                    List.copyOf(Objects.requireNonNullElse(context.getSynchronizations(), List.of())));
         }
     }
 }

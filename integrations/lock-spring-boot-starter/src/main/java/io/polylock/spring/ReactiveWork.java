@@ -2,27 +2,17 @@
 package io.polylock.spring;
 
 import io.polylock.LockMode;
-import io.polylock.spring.ReactiveCommits.Phase;
-import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.context.Context;
 
 /**
  * The work of one reactive call: the result of the method, and the advice around it. A cancellation reaches it only while that result is
  * running, so that a commit that has begun is seen to its end. Thread-safe.
  */
 final class ReactiveWork {
-
-    /** The time in which the callbacks of a cancelled transaction let its commit or rollback begin. */
-    private static final Duration START_OF_COMPLETION = Duration.ofSeconds(1);
-
-    private static final Duration POLL = Duration.ofMillis(2);
 
     private enum MethodState {
         NOT_STARTED,
@@ -33,6 +23,7 @@ final class ReactiveWork {
 
     private final LockedCall call;
     private final TransactionScope caller;
+    private final InnerTransactions transactions;
     private final CompletableFuture<Void> cancellation = new CompletableFuture<>();
     private MethodState method = MethodState.NOT_STARTED;
     private boolean stopped;
@@ -40,45 +31,29 @@ final class ReactiveWork {
     ReactiveWork(LockedCall call, TransactionScope caller) {
         this.call = call;
         this.caller = caller;
+        this.transactions = new InnerTransactions(call);
     }
 
-    /** Ends when the work has ended, including the transactions that a cancellation or a failure has left behind. */
+    /** Ends when the work and its transactions have ended. */
     Flux<Object> run(Flux<Object> work) {
-        long first = ReactiveCommits.next();
         return work.takeUntilOther(Mono.fromFuture(cancellation, true))
-                .onErrorResume(failure -> afterCommits(first, Duration.ZERO).then(Mono.error(failure)))
-                .concatWith(Mono.defer(
-                        () -> cancellation.isDone() ? afterCommits(first, START_OF_COMPLETION) : Mono.empty()))
-                .contextWrite(Context.of(ReactiveWork.class, this));
+                .onErrorResume(failure -> transactions.end().then(Mono.error(failure)))
+                .concatWith(transactions.end())
+                .contextWrite(context -> transactions.watch(context.put(ReactiveWork.class, this)));
     }
 
-    /** Waits for the transactions that have begun during the work, except those that start no commit or rollback within the delay. */
-    private Mono<Object> afterCommits(long first, Duration delay) {
-        long end = ReactiveCommits.next();
-        Duration ttl = Collections.max(
-                call.locks().values().stream().map(LockSettings::ttl).toList());
-        return Flux.range(0, Integer.MAX_VALUE)
-                // Emits a value when the wait is over.
-                .concatMap(polls -> {
-                    Duration waited = POLL.multipliedBy(polls);
-                    List<Phase> open = ReactiveCommits.phasesOf(first, end);
-                    if (waited.compareTo(delay) < 0 ? open.isEmpty() : !open.contains(Phase.COMPLETING)) {
-                        return Mono.just(polls);
-                    } else if (waited.compareTo(ttl.plus(delay)) < 0) {
-                        return Mono.fromFuture(LockThreads.endWithin(new CompletableFuture<>(), POLL));
-                    }
-                    call.warnOfEarlyRelease(
-                            "a reactive transaction that it may have begun has not ended within the TTL",
-                            "put @Transactional on the locked method, or raise its ttl");
-                    return Mono.just(polls);
-                })
-                .next()
-                .then(Mono.empty());
+    /** The subscriber of a Mono has cancelled. The work continues unless its transaction needs the scope of that subscriber. */
+    void abandon() {
+        if (transactions.dependOnCaller()) {
+            stop();
+        }
     }
 
-    /** The subscriber has cancelled. */
+    /** The subscriber of a Flux has cancelled. */
     void cancel() {
+        boolean hasInnerTransaction = transactions.areOpen();
         if (stop() == MethodState.WITHOUT_TRANSACTION
+                && !hasInnerTransaction
                 && call.locks().values().stream().anyMatch(lock -> lock.mode() == LockMode.WRITE)) {
             call.warnOfEarlyRelease(
                     "its Flux was cancelled outside a transaction, where a write that is on its way still arrives",

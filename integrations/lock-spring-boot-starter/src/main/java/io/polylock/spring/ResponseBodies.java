@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -22,20 +21,16 @@ final class ResponseBodies {
     static final boolean HAS_WEBFLUX = ClassUtils.isPresent(
             "org.springframework.web.reactive.function.server.ServerResponse", ResponseBodies.class.getClassLoader());
 
-    /** WebFlux writes a response at once, unless a filter drops it. */
-    private static final Duration START_OF_BODY = Duration.ofSeconds(3);
-
     private final LockedCall call;
     private final List<HeldLocks> locks;
     private final AtomicBoolean taken = new AtomicBoolean();
-    private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private ResponseBodies(LockedCall call, List<HeldLocks> locks) {
+    private ResponseBodies(LockedCall call, List<HeldLocks> locks, CompletableFuture<Void> delivered) {
         this.call = call;
         this.locks = locks;
         locks.forEach(several -> several.keepFor(ended, call.names()));
-        var unused = LockThreads.endWithin(started, START_OF_BODY).thenRun(() -> {
+        var unused = delivered.thenRun(() -> {
             if (taken.compareAndSet(false, true)) {
                 ended.complete(null);
             }
@@ -57,12 +52,17 @@ final class ResponseBodies {
                         && !NativeDetector.inNativeImage(); // A native image cannot create its proxy.
     }
 
-    /** Returns a response whose body runs under the locks, or else the value itself. */
-    static Object runUnderLock(LockedCall call, List<HeldLocks> locks, Object value) {
+    /**
+     * Returns a response whose body runs under the locks, or else the value itself.
+     *
+     * @param delivered ends the locks if the body has not started: WebFlux starts it while it receives the response, or never
+     */
+    static Object runUnderLock(
+            LockedCall call, List<HeldLocks> locks, Object value, CompletableFuture<Void> delivered) {
         if (!canRunUnderLock(call, value)) {
             return value;
         }
-        ResponseBodies bodies = new ResponseBodies(call, locks);
+        ResponseBodies bodies = new ResponseBodies(call, locks, delivered);
         if (value instanceof ResponseEntity<?> entity) {
             return ResponseEntity.status(entity.getStatusCode())
                     .headers(entity.getHeaders())
@@ -79,11 +79,9 @@ final class ResponseBodies {
         return Mono.defer(() -> {
             if (!taken.compareAndSet(false, true)) {
                 call.reportEarlyRelease(
-                        "the body of its response has started twice, or more than 3 s after the method",
-                        "do the work before the response is built");
+                        "the body of its response does not start at once", "do the work before the response is built");
                 return body;
             }
-            started.complete(null);
             SubscriberLeases leases = SubscriberLeases.holding(call, locks);
             return Mono.fromRunnable(leases::requireHeld)
                     .then(body)

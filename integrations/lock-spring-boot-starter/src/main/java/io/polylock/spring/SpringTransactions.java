@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
 import org.mybatis.spring.SqlSessionHolder;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -67,15 +68,19 @@ final class SpringTransactions implements Transactions {
 
     /** A transaction whose completion is over has no scope any more, so its resources count as outer ones. */
     static TransactionScope scope() {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-            return new TransactionScope(TransactionScope.Kind.WITHOUT_TRANSACTION, synchronizedResources(), List.of());
-        }
         return new TransactionScope(
-                TransactionSynchronizationManager.isActualTransactionActive()
-                        ? TransactionScope.Kind.TRANSACTION
-                        : TransactionScope.Kind.WITHOUT_TRANSACTION,
+                scopeKind(),
                 synchronizedResources(),
-                TransactionSynchronizationManager.getSynchronizations());
+                TransactionSynchronizationManager.isSynchronizationActive()
+                        ? TransactionSynchronizationManager.getSynchronizations()
+                        : List.of());
+    }
+
+    static TransactionScope.Kind scopeKind() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                        && TransactionSynchronizationManager.isActualTransactionActive()
+                ? TransactionScope.Kind.TRANSACTION
+                : TransactionScope.Kind.WITHOUT_TRANSACTION;
     }
 
     /**
@@ -91,10 +96,10 @@ final class SpringTransactions implements Transactions {
                 DirectFieldAccessor fields = new DirectFieldAccessor(transaction);
                 if (fields.isReadableProperty(RESTORES_AUTO_COMMIT)
                         && Objects.equals(fields.getPropertyValue(RESTORES_AUTO_COMMIT), true)) {
-                    connection.setAutoCommit(true);
+                    connection.commit();
                 }
             } catch (SQLException e) {
-                // Spring makes the same call next, and logs its failure.
+                LogFactory.getLog(Locked.class).warn("The writes after the end of a transaction were not committed", e);
             }
         }
     }

@@ -25,10 +25,8 @@ final class TransactionEvents implements TransactionExecutionListener {
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         if (failure != null) {
             ended(transaction, STATUS_UNKNOWN);
-        } else if (!(transaction instanceof ReactiveTransaction)) {
+        } else if (transaction instanceof TransactionStatus) {
             OpenTransaction.of(transaction).ifPresent(OpenTransaction::begin);
-        } else if (!transaction.isReadOnly()) {
-            ReactiveCommits.begun(transaction);
         }
     }
 
@@ -45,7 +43,7 @@ final class TransactionEvents implements TransactionExecutionListener {
 
     private static void completing(TransactionExecution transaction) {
         if (transaction instanceof ReactiveTransaction) {
-            ReactiveCommits.completing(transaction);
+            ReactiveCommits.begun(transaction);
         }
     }
 

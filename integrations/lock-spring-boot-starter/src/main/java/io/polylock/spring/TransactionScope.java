@@ -42,10 +42,18 @@ record TransactionScope(Kind kind, Set<Object> resources, Collection<?> synchron
 
     /** Each resource of a scope has a synchronization that closes it, except the resource of its transaction. */
     boolean hasOuterResources() {
-        long closed = synchronizations.stream()
+        return resources.size() > connections() + (kind == Kind.TRANSACTION ? 1 : 0);
+    }
+
+    /** Returns true if a resource other than these belongs to a transaction. */
+    boolean hasTransactionBeside(Set<Object> known) {
+        return resources.stream().filter(each -> !known.contains(each)).count() > connections();
+    }
+
+    private long connections() {
+        return synchronizations.stream()
                 .filter(TransactionScope::closesConnection)
                 .count();
-        return resources.size() > closed + (kind == Kind.TRANSACTION ? 1 : 0);
     }
 
     private static boolean closesConnection(Object synchronization) {

@@ -15,6 +15,9 @@ interface Transactions {
         /** Runs inside the transaction of the method. Reports a transaction of the caller that will outlast the locks. */
         default void beforeMethod() {}
 
+        /** Runs inside the transaction of the method. Reports changes that no transaction will write under the locks. */
+        default void afterMethod() {}
+
         /**
          * Lets a transaction release the locks when it has ended. Returns false if the method cannot have written in one.
          *

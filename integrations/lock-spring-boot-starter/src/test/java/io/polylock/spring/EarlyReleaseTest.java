@@ -23,13 +23,16 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.reactivestreams.Subscription;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
 import org.springframework.data.domain.PageImpl;
 import org.springframework.http.ResponseEntity;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Propagation;
@@ -38,6 +41,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.reactive.function.server.ServerResponse;
+import reactor.core.publisher.BaseSubscriber;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What the generated combinations do not judge: refusals, and that correct applications stay as they are. */
@@ -67,6 +72,12 @@ class EarlyReleaseTest {
         }
 
         @Bean
+        JdbcTransactionManager reports() {
+            return new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        }
+
+        @Bean
+        @Primary
         JdbcTransactionManager transactions(HikariDataSource pool) {
             return new JdbcTransactionManager(pool);
         }
@@ -98,6 +109,11 @@ class EarlyReleaseTest {
         @Locked("responses")
         public Mono<ResponseEntity<Mono<String>>> respond(Mono<String> body) {
             return Mono.just(ResponseEntity.accepted().header("X-Order", "1").body(body));
+        }
+
+        @Locked("elements")
+        public Flux<Integer> two() {
+            return Flux.just(1, 2);
         }
 
         @Locked("responses")
@@ -208,27 +224,62 @@ class EarlyReleaseTest {
         assertThat(free).isTrue();
     }
 
-    private ResponseEntity<Mono<String>> respond() {
-        return orders.respond(orders.nested()).blockOptional(PATIENCE).orElseThrow();
+    @Test
+    void aFinishedTransactionDoesNotCollectTheLocksOfItsListeners() {
+        AtomicBoolean free = new AtomicBoolean();
+
+        afterCompletion(() -> free.set(orders.add(5, "a").equals("a") && isFree("orders")));
+
+        assertThat(free).isTrue();
+    }
+
+    @Test
+    void aReadOnlyTransactionOfAnotherManagerKeepsNoLock() {
+        TransactionTemplate readOnly =
+                new TransactionTemplate(CONTEXT.getBean("reports", JdbcTransactionManager.class));
+        readOnly.setReadOnly(true);
+
+        readOnly.executeWithoutResult(report -> {
+            transaction.executeWithoutResult(item -> orders.add(6, "a"));
+            assertThat(isFree("orders")).isTrue();
+        });
     }
 
     @Test
     void theBodyOfAResponseSharesTheLockWithNestedCalls() {
-        ResponseEntity<Mono<String>> response = respond();
+        Mono<String> written = orders.respond(orders.nested())
+                .flatMap(response -> Objects.requireNonNull(response.getBody())
+                        .map(body -> response.getStatusCode().value() + " "
+                                + response.getHeaders().getFirst("X-Order") + " " + body));
 
-        assertThat(response.getStatusCode().value()).isEqualTo(202);
-        assertThat(response.getHeaders().getFirst("X-Order")).isEqualTo("1");
-        assertThat(Objects.requireNonNull(response.getBody()).block(PATIENCE)).isEqualTo("responses");
+        assertThat(written.block(PATIENCE)).isEqualTo("202 1 responses");
     }
 
     @Test
     void aResponseThatIsNotWrittenFreesItsLock() {
-        Mono<String> dropped = Objects.requireNonNull(respond().getBody());
+        Mono<String> dropped = Objects.requireNonNull(orders.respond(orders.nested())
+                .blockOptional(PATIENCE)
+                .orElseThrow()
+                .getBody());
 
         assertThat(orders.nested().block(PATIENCE)).isEqualTo("responses");
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> dropped.block(PATIENCE))
-                .withMessageContaining("more than 3 s");
+                .withMessageContaining("does not start at once");
+    }
+
+    @Test
+    void aFluxEndsWithoutFurtherDemand() {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+
+        orders.two().doOnComplete(() -> end.complete(null)).subscribe(new BaseSubscriber<>() {
+            @Override
+            protected void hookOnSubscribe(Subscription subscription) {
+                subscription.request(2);
+            }
+        });
+
+        assertThat(end).succeedsWithin(PATIENCE);
     }
 }

@@ -71,9 +71,9 @@ class LoginPropertiesTest {
                     ''                                             | need polylock.url
                     redisson:file.yaml                             | need polylock.url with hosts
                     redisson:///etc/file.yaml                      | need polylock.url with hosts
-                    redis://other@127.0.0.1:1                      | has another user
-                    redis://:hunter3@127.0.0.1:1                   | has another password
-                    jdbc:postgresql://127.0.0.1:1/d?password=hunter3 | has another password
+                    redis://other@127.0.0.1:1                      | contains a user that differs
+                    redis://:hunter3@127.0.0.1:1                   | contains a password that differs
+                    jdbc:postgresql://127.0.0.1:1/d?password=hunter3 | contains a password that differs
                     """)
     void refusesALoginThatWouldHaveNoEffect(String url, String problem) {
         application(url, "u", PASSWORD).run(context -> assertThat(context)

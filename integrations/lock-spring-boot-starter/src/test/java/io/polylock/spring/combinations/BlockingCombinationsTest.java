@@ -30,6 +30,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -133,6 +134,8 @@ class BlockingCombinationsTest {
 
     enum Writes {
         BOTH_DATABASES,
+        /** The same in an entity manager that outlasts the call, and whose next transaction writes what is left in it. */
+        OPEN_IN_VIEW,
         /** In each phase of a synchronization, as caches, queues and event listeners do. */
         CALLBACKS
     }
@@ -145,21 +148,27 @@ class BlockingCombinationsTest {
 
     private record Combination(Declaration declaration, Caller caller, Writes writes, Result result, End end) {
 
-        Demand demand() {
+        Demand demand(Class<?> access) {
             boolean besideOwnTransaction =
                     declaration.releaseAfter() == ReleaseAfter.OWN_TRANSACTION && !caller.usesOnly(Manager.FIRST);
-            return besideOwnTransaction || caller.uses(Manager.NO_BEAN) || result.isLate()
+            // JPA never writes the entities of a finished transaction.
+            boolean entitiesStay = writes == Writes.OPEN_IN_VIEW
+                    || (access == Jpa.class && caller.phase().isAfterEnd());
+            return besideOwnTransaction || entitiesStay || caller.uses(Manager.NO_BEAN) || result.isLate()
                     ? Demand.RULE_OR_WARNING
                     : Demand.RULE;
         }
     }
 
     /** The results and the ends do not interact with the depth of the caller, so they meet only the simple ones. */
-    private static List<Combination> combinationsOf(Declaration declaration) {
+    private static List<Combination> combinationsOf(Declaration declaration, Class<?> access) {
         List<Combination> all = new ArrayList<>();
         for (Caller caller : Caller.blocking()) {
             boolean isSimple = caller.equals(Caller.NONE) || caller.equals(Caller.TRANSACTION);
-            for (Writes writes : Writes.values()) {
+            if (access == Jpa.class && caller.usesOnly(Manager.FIRST)) {
+                all.add(new Combination(declaration, caller, Writes.OPEN_IN_VIEW, Result.VALUE, End.RETURN));
+            }
+            for (Writes writes : List.of(Writes.BOTH_DATABASES, Writes.CALLBACKS)) {
                 for (Result result : isSimple ? List.of(Result.values()) : List.of(Result.VALUE)) {
                     all.add(new Combination(declaration, caller, writes, result, End.RETURN));
                 }
@@ -179,8 +188,8 @@ class BlockingCombinationsTest {
             Stores stores = new Stores(judge.context());
             for (Declaration declaration : Declaration.ALL) {
                 Service service = declaration.beanIn(judge.context());
-                for (Combination each : combinationsOf(declaration)) {
-                    judge.judge(each.toString(), each.demand(), journal -> stores.run(each, service, journal));
+                for (Combination each : combinationsOf(declaration, access)) {
+                    judge.judge(each.toString(), each.demand(access), journal -> stores.run(each, service, journal));
                 }
             }
             judge.requireNoFault();
@@ -190,10 +199,12 @@ class BlockingCombinationsTest {
     private static final class Stores {
 
         private final Map<Manager, PlatformTransactionManager> managers = new EnumMap<>(Manager.class);
+        private final ApplicationContext context;
         private final Runnable writeFirst;
         private final Runnable writeSecond;
 
         Stores(ApplicationContext context) {
+            this.context = context;
             RecordingJdbc second = context.getBean("second", RecordingJdbc.class);
             writeFirst = context.getBean("write", Runnable.class);
             writeSecond = insertInto(second);
@@ -203,6 +214,21 @@ class BlockingCombinationsTest {
         }
 
         void run(Combination combination, Service service, Journal journal) {
+            if (combination.writes() != Writes.OPEN_IN_VIEW) {
+                call(combination, service, journal);
+                return;
+            }
+            EntityManagerFactory entities = context.getBean(EntityManagerFactory.class);
+            try (EntityManager ofRequest = entities.createEntityManager()) {
+                TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+                call(combination, service, journal);
+                within(Caller.TRANSACTION, 0, () -> {});
+            } finally {
+                TransactionSynchronizationManager.unbindResource(entities);
+            }
+        }
+
+        private void call(Combination combination, Service service, Journal journal) {
             CompletableFuture<Void> later = new CompletableFuture<>();
             AtomicReference<Object> result = new AtomicReference<>("none");
             try {
@@ -229,7 +255,7 @@ class BlockingCombinationsTest {
                 writeFirst.run();
                 writeSecond.run();
             };
-            if (combination.writes() == Writes.BOTH_DATABASES) {
+            if (combination.writes() != Writes.CALLBACKS) {
                 write.run();
             } else if (TransactionSynchronizationManager.isSynchronizationActive()) {
                 for (Phase phase : List.of(Phase.BEFORE_COMMIT, Phase.AFTER_COMMIT, Phase.AFTER_COMPLETION)) {

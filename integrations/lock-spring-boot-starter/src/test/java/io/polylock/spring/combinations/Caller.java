@@ -49,6 +49,10 @@ record Caller(List<Scope> scopes, Phase phase) {
         BEFORE_ROLLBACK,
         AFTER_ROLLBACK;
 
+        boolean isAfterEnd() {
+            return this == AFTER_COMMIT || this == AFTER_COMPLETION || this == AFTER_ROLLBACK;
+        }
+
         boolean needsRollback() {
             return this == BEFORE_ROLLBACK || this == AFTER_ROLLBACK;
         }

@@ -70,6 +70,8 @@ class ReactiveCombinationsTest {
         FIRST_DATABASE,
         /** In a transaction that the code of the method begins on the second database. */
         INNER_TRANSACTION,
+        /** The same, but the method stops waiting for it at the step that would cancel the call. */
+        ABANDONED_TRANSACTION,
         CALLBACKS
     }
 
@@ -111,7 +113,9 @@ class ReactiveCombinationsTest {
                 }
                 for (Caller caller : Caller.common()) {
                     for (Writes writes : Writes.values()) {
-                        withEachEnd(declaration, caller, declared, writes, service);
+                        if (writes != Writes.ABANDONED_TRANSACTION || caller.equals(Caller.NONE)) {
+                            withEachEnd(declaration, caller, declared, writes, service);
+                        }
                     }
                 }
             }
@@ -143,9 +147,20 @@ class ReactiveCombinationsTest {
             Flux<?> call = Flux.defer(() -> combination.declared() == Declared.MONO
                     ? service.mono(journal.key, method).flux().cast(Object.class)
                     : service.flux(journal.key, method.flux()).cast(Object.class));
-            List<?> results = within(combination.caller(), 0, call.onErrorComplete(this::isExpected))
+            // As WebFlux, the subscriber writes a response while it receives it.
+            boolean isWrittenAtOnce = combination.result().isResponseWithMono();
+            List<?> results = within(
+                            combination.caller(),
+                            0,
+                            call.onErrorComplete(this::isExpected)
+                                    .concatMap(value -> isWrittenAtOnce
+                                            ? Result.bodyOf(value).then()
+                                            : Mono.just(value)))
                     .onErrorComplete(this::isExpected)
-                    .takeUntilOther(Mono.fromFuture(steps.cancellation, true))
+                    .takeUntilOther(
+                            combination.writes() == Writes.ABANDONED_TRANSACTION
+                                    ? Mono.never()
+                                    : Mono.fromFuture(steps.cancellation, true))
                     .collectList()
                     .blockOptional(Judge.PATIENCE)
                     .orElseThrow();
@@ -169,6 +184,10 @@ class ReactiveCombinationsTest {
                     case FIRST_DATABASE -> first.write();
                     case INNER_TRANSACTION ->
                         TransactionalOperator.create(manager(Manager.SECOND)).transactional(second.write());
+                    case ABANDONED_TRANSACTION ->
+                        TransactionalOperator.create(manager(Manager.SECOND))
+                                .transactional(second.write())
+                                .takeUntilOther(Mono.fromFuture(steps.cancellation, true));
                     case CALLBACKS ->
                         Flux.just(Phase.BEFORE_COMMIT, Phase.AFTER_COMMIT, Phase.AFTER_COMPLETION)
                                 .concatMap(phase -> register(

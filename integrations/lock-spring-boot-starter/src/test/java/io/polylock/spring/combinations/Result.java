@@ -3,6 +3,7 @@ package io.polylock.spring.combinations;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -106,13 +107,19 @@ enum Result {
             map.values().forEach(this::consume);
         } else if (value instanceof List<?> list) {
             list.forEach(this::consume);
-        } else if (value instanceof HttpEntity<?> entity) {
-            consume(entity.getBody());
-        } else if (value instanceof ServerResponse response) {
-            consume(response.writeTo(
-                    MockServerWebExchange.from(MockServerHttpRequest.post("/")),
-                    new Codecs(
-                            List.of(new EncoderHttpMessageWriter<>(CharSequenceEncoder.allMimeTypes())), List.of())));
+        } else if (value instanceof HttpEntity || value instanceof ServerResponse) {
+            consume(bodyOf(value));
         }
+    }
+
+    static Flux<?> bodyOf(Object response) {
+        if (response instanceof HttpEntity<?> entity) {
+            return Flux.from((Publisher<?>) Objects.requireNonNull(entity.getBody()));
+        }
+        Codecs codecs =
+                new Codecs(List.of(new EncoderHttpMessageWriter<>(CharSequenceEncoder.allMimeTypes())), List.of());
+        return ((ServerResponse) response)
+                .writeTo(MockServerWebExchange.from(MockServerHttpRequest.post("/")), codecs)
+                .flux();
     }
 }
