@@ -60,6 +60,10 @@ final class InnerTransactions {
         }
     }
 
+    synchronized boolean isEmpty() {
+        return contexts.isEmpty();
+    }
+
     synchronized boolean areOpen() {
         return contexts.entrySet().stream()
                 .anyMatch(each -> scopeOf(each.getKey()).hasTransactionBeside(each.getValue()));

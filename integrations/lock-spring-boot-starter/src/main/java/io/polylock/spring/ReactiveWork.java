@@ -68,7 +68,10 @@ final class ReactiveWork {
             stopped = true;
             met = method;
         }
-        if (met != MethodState.ENDED) {
+        // Spring does not roll back a transaction that is cancelled while it begins, so the start of the result cancels
+        // then.
+        boolean isBeginning = met == MethodState.NOT_STARTED && !transactions.isEmpty();
+        if (met != MethodState.ENDED && !isBeginning) {
             cancellation.complete(null);
         }
         return met;

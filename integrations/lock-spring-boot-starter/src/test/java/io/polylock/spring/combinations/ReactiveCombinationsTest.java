@@ -13,6 +13,7 @@ import io.polylock.spring.combinations.Caller.Phase;
 import io.polylock.spring.combinations.Declaration.Service;
 import io.polylock.spring.combinations.Judge.Demand;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AutoClose;
@@ -41,12 +42,13 @@ class ReactiveCombinationsTest {
 
         @Bean
         RecordingR2dbc first(Judge.Journals journals) {
-            return new RecordingR2dbc(journals, steps::get);
+            return new RecordingR2dbc(journals, steps::get, Set.of("beginTransaction"));
         }
 
+        /** After a cancellation in the begin of an inner transaction, Spring never ends the outer one, also without a lock. */
         @Bean
         RecordingR2dbc second(Judge.Journals journals) {
-            return new RecordingR2dbc(journals, steps::get);
+            return new RecordingR2dbc(journals, steps::get, Set.of());
         }
 
         @Bean("FIRST")

@@ -17,16 +17,19 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A database with the table {@code entry}. Its updates, commits and rollbacks are steps of the call, and are recorded. */
+/** A database with the table {@code entry}. Its requests are steps of the call. Records updates, and their commits and rollbacks. */
 final class RecordingR2dbc {
 
     private static final Set<String> ENDS = Set.of("commitTransaction", "rollbackTransaction");
 
     private final Judge.Journals journals;
     private final Supplier<Steps> steps;
+    private final Set<String> furtherSteps;
     final ConnectionFactory connections;
 
-    RecordingR2dbc(Judge.Journals journals, Supplier<Steps> steps) {
+    /** @param furtherSteps methods of a connection that are steps too */
+    RecordingR2dbc(Judge.Journals journals, Supplier<Steps> steps, Set<String> furtherSteps) {
+        this.furtherSteps = furtherSteps;
         this.journals = journals;
         this.steps = steps;
         ConnectionFactory database =
@@ -58,6 +61,9 @@ final class RecordingR2dbc {
         return advised(Connection.class, connection, call -> {
             String name = call.getMethod().getName();
             Object result = Objects.requireNonNullElse(call.proceed(), "");
+            if (furtherSteps.contains(name)) {
+                return ofCall.step((Publisher<?>) result);
+            }
             if (ENDS.contains(name)) {
                 return ofCall.step(Flux.from((Publisher<?>) result).doOnComplete(() -> {
                     if (uncommitted.getAndSet(false)) {
