@@ -64,6 +64,9 @@ final class LateWork {
         WORK
     }
 
+    /** Stands for a result whose search has failed, and which may therefore contain work. */
+    private record Unreadable(String failure) {}
+
     private static final Map<Class<?>, Role> ROLES = new ConcurrentReferenceHashMap<>();
 
     private LateWork() {}
@@ -72,6 +75,13 @@ final class LateWork {
     static void report(LockedCall call, @Nullable Object value) {
         List<Object> parts = in(value);
         if (parts.isEmpty()) {
+            return;
+        }
+        if (parts.get(0) instanceof Unreadable unreadable) {
+            // No refusal, because the call would then fail only when another thread happens to change the result.
+            call.warnOfEarlyRelease(
+                    "the search of its result for such work failed with " + unreadable.failure(),
+                    "return a copy of a collection that other threads change");
             return;
         }
         try {
@@ -89,7 +99,7 @@ final class LateWork {
         try {
             return value == null ? List.of() : in(value, DEPTH).toList();
         } catch (RuntimeException e) {
-            return List.of(); // Another thread may change a collection, and the search must not fail a correct call.
+            return List.of(new Unreadable(e.getClass().getSimpleName()));
         }
     }
 

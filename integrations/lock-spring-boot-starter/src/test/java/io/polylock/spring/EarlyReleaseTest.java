@@ -10,6 +10,7 @@ import io.polylock.LockManager;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.AbstractMap;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -21,10 +22,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.reactivestreams.Subscription;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -177,6 +181,19 @@ class EarlyReleaseTest {
                 .withMessageContainingAll("Orders.add", "work that runs later");
 
         assertThat(orders.has(2)).isFalse();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aResultThatCannotBeSearchedCausesAWarning(CapturedOutput log) {
+        List<String> list = new ArrayList<>(List.of("a"));
+        List<String> outdatedView = list.subList(0, 1);
+        list.add("b");
+
+        orders.add(7, outdatedView);
+
+        assertThat(orders.has(7)).isTrue();
+        assertThat(log).contains("Orders.add may release its lock", "ConcurrentModificationException");
     }
 
     @Test
