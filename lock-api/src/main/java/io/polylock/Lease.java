@@ -38,6 +38,11 @@ public interface Lease extends AutoCloseable {
         return LockMode.WRITE;
     }
 
+    /** Returns whether this lease excludes all others on its lock: it is neither for reading nor one of several permits. */
+    default boolean isExclusive() {
+        return mode() == LockMode.WRITE && permit() == 1;
+    }
+
     /**
      * Returns the fencing token, which is larger than the tokens of all earlier leases on this lock and {@link #permit}. A resource that
      * stores the largest token so far can refuse writes of a holder that has lost its lease. The token does not change

@@ -54,6 +54,7 @@ public final class ActiveLease {
     private final LeaseState leaseState;
     private final RequestPermit requestPermit;
     private final LeaseServices services;
+    private final boolean exclusive;
     private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
@@ -76,6 +77,7 @@ public final class ActiveLease {
                 new LeaseState(new LeaseExpiry(leaseServices.clock(), grant.validity(), options), lossCallbacks);
         this.requestPermit = new RequestPermit(leaseServices.clock());
         this.services = leaseServices;
+        this.exclusive = options.isExclusive();
         this.eventPublisher = leaseServices.eventPublisher();
     }
 
@@ -117,6 +119,11 @@ public final class ActiveLease {
     /** The request that was granted, with the longest TTL that the store may have got since. An undo lasts for that TTL. */
     public LockRequest request() {
         return request;
+    }
+
+    /** As at the grant, because an extension may have options with another number of permits. */
+    boolean isExclusive() {
+        return exclusive;
     }
 
     /** The TTL that the application has chosen. That of the first request may be longer, because of a minimum hold. */

@@ -52,6 +52,11 @@ public final class LeaseHandle implements Lease {
     }
 
     @Override
+    public boolean isExclusive() {
+        return lease.isExclusive();
+    }
+
+    @Override
     public OptionalLong fencingToken() {
         return lease.fencingToken();
     }

@@ -37,6 +37,11 @@ public enum Product {
                 .findAny();
     }
 
+    /** The product behind a connection. Sends no request. */
+    public static Optional<Product> of(Connection connection) throws SQLException {
+        return ofName(connection.getMetaData().getDatabaseProductName());
+    }
+
     /** The product with a name that a driver reports. */
     public static Optional<Product> ofName(String name) {
         return switch (name) {

@@ -56,8 +56,12 @@ class ArchitectureTest {
             .importPackages("io.polylock");
 
     /** Types that reject writes of an outdated holder. They belong to the store with the data, not to the one with the lock. */
-    private static final Set<String> PROTECTED_SIDE =
-            Set.of("io.polylock.redis.FencedWrites", "io.polylock.jdbc.FencedRows");
+    private static final Set<String> PROTECTED_SIDE = Set.of(
+            "io.polylock.redis.FencedWrites",
+            "io.polylock.jdbc.FencedRows",
+            "io.polylock.jdbc.Fence",
+            "io.polylock.jdbc.FencedTransactions",
+            "io.polylock.jdbc.ClaimRefusedException");
 
     /** Types for the status of nodes, which only a quorum has. */
     private static final Set<String> NODE_STATUS =

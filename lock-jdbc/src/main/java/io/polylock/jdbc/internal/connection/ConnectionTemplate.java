@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import org.jdbi.v3.core.JdbiException;
 
 /**
  * Borrows a connection for an operation, validates it, runs the operation, repeats it if that can help, and returns the connection
@@ -275,7 +274,7 @@ final class ConnectionTemplate {
         Deadline longWait = Deadline.in(LONG_WAIT);
         try {
             return dialect.execute(borrowed, pending);
-        } catch (SQLException | JdbiException e) {
+        } catch (SQLException e) {
             LockBackendException failure = dialect.statementFailed(e);
             if (failure.outcome() == Outcome.UNKNOWN) {
                 borrowed.abandonStatement(pending.permit());

@@ -16,7 +16,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jdbi.v3.core.JdbiException;
 
 /**
  * The connections of PostgreSQL. Thread-safe.
@@ -62,7 +61,7 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
         while (true) {
             try {
                 return strategies.isEmpty() ? task.run() : PostgresSession.inTransaction(borrowed, strategies, task);
-            } catch (SQLException | JdbiException e) {
+            } catch (SQLException e) {
                 Optional<RetryStrategy> strategy = RetryStrategy.after(e);
                 if (pending.deadline().hasPassed()
                         || strategy.isEmpty()

@@ -8,7 +8,6 @@ import io.polylock.jdbc.internal.table.SchemaFile;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.Map;
-import org.jdbi.v3.core.Handle;
 
 /** Creates the lock table if there is none. Other clients may do the same at the same time. */
 final class TableCreation {
@@ -64,14 +63,7 @@ final class TableCreation {
     /** Whether another client has created the table meanwhile. A failure to find out is added to the first one. */
     private boolean existsAfter(LockBackendException failure, Deadline deadline) {
         try {
-            return executor.run(deadline, (connection, untilDeadline) -> {
-                try (Handle handle = JdbiHandles.open(connection)) {
-                    return JdbiHandles.query(handle, FIND)
-                            .bind("table", table.quoted())
-                            .mapTo(boolean.class)
-                            .one();
-                }
-            });
+            return find(deadline).exists();
         } catch (LockBackendException e) {
             failure.addSuppressed(e);
             return false;

@@ -9,7 +9,7 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * A file in the package {@code io.polylock.jdbc} that creates the lock table if there is none.
+ * A file in the package {@code io.polylock.jdbc} that creates a table if there is none.
  *
  * @param table the name of the table in the file
  */
@@ -17,9 +17,13 @@ public record SchemaFile(String file, String table) {
 
     /** The statement of the file for another table. */
     public String statement(String quotedTable) {
+        return statement().replace("EXISTS " + table, "EXISTS " + quotedTable);
+    }
+
+    /** The statement of the file. */
+    public String statement() {
         try (InputStream content = SchemaFile.class.getResourceAsStream("/io/polylock/jdbc/" + file)) {
-            String text = new String(Objects.requireNonNull(content, file).readAllBytes(), UTF_8);
-            return text.replace("EXISTS " + table, "EXISTS " + quotedTable);
+            return new String(Objects.requireNonNull(content, file).readAllBytes(), UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

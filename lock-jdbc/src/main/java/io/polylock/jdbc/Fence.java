@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import io.polylock.Lease;
+import io.polylock.internal.support.ModuleVersions;
+import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.fence.FenceMaintenance;
+import io.polylock.jdbc.internal.fence.FenceTable;
+import io.polylock.jdbc.internal.fence.TimedConnection;
+import io.polylock.spi.Deadline;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Objects;
+import javax.sql.DataSource;
+
+/**
+ * Keeps locked transactions from losing an update, whatever the store of the locks does. The database with the data has the table
+ * {@code polylock_fence}, with a row for each lock name. A transaction claims that row with its fencing token before it reads what it
+ * will change. The row stays locked until the transaction ends. A smaller token is refused, and so is a snapshot that lacks the commit of
+ * the last holder. Works on PostgreSQL, MySQL and MariaDB, with locks in any store that has tokens. Thread-safe.
+ *
+ * <p>Keep one object for each database, because it deletes idle rows in the background. {@link FencedTransactions} acquires, claims and
+ * commits in one call.
+ */
+public final class Fence {
+
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
+
+    private final FenceMaintenance maintenance;
+
+    Fence(FenceMaintenance.Connections connections) {
+        ModuleVersions.requireEqual(Fence.class);
+        this.maintenance = new FenceMaintenance(connections);
+    }
+
+    /**
+     * Returns the fence of a database. Does not connect.
+     *
+     * @param dataSource lends the connections for {@link #createTable} and for the cleanup
+     */
+    public static Fence of(DataSource dataSource) {
+        Objects.requireNonNull(dataSource, "dataSource");
+        return new Fence(task -> {
+            try (Connection connection = dataSource.getConnection()) {
+                task.run(connection);
+            }
+        });
+    }
+
+    /**
+     * Creates the table if there is none. Call it outside a transaction. A migration can run {@code polylock-fence.sql} (PostgreSQL) or
+     * {@code polylock-fence-mysql.sql} of this package instead.
+     *
+     * @throws io.polylock.LockBackendException if the table could not be created
+     */
+    public void createTable() {
+        maintenance.createTable();
+    }
+
+    /**
+     * Claims the rows of the leases, in the order of their names. The same lease may claim again. Leases that are not
+     * {@linkplain Lease#isExclusive exclusive} claim nothing. After any exception the transaction must be rolled back.
+     *
+     * @param connection in the transaction that then reads and writes; the application ends it
+     * @param wait the longest wait for rows that other transactions hold; rounded up to whole seconds, and to at least one
+     * @throws ClaimRefusedException if a lease is outdated, or the snapshot of the transaction is stale
+     * @throws io.polylock.LockTimeoutException if another transaction held a row until the end of the wait
+     * @throws io.polylock.LockBackendException if the table is missing, the database is another product, or a statement failed
+     * @throws IllegalArgumentException if a lease has no fencing token; nothing was sent
+     * @throws IllegalStateException if the connection is in autocommit mode; nothing was sent
+     */
+    public void claim(Connection connection, Duration wait, Collection<Lease> leases) {
+        claim(connection, new Claims(leases, wait), Claims.Snapshot.POSSIBLE);
+    }
+
+    /**
+     * Like {@link #claim}, for a transaction that has read nothing without the rows. On MySQL and MariaDB it takes two statements instead of
+     * five, because it does not check the snapshot.
+     */
+    public void claimFirst(Connection connection, Duration wait, Collection<Lease> leases) {
+        claim(connection, new Claims(leases, wait), Claims.Snapshot.NONE);
+    }
+
+    private void claim(Connection connection, Claims claims, Claims.Snapshot snapshot) {
+        Objects.requireNonNull(connection, "connection");
+        if (!claims.isEmpty()) {
+            claims.make(connection, snapshot);
+            maintenance.afterClaim(connection);
+        }
+    }
+
+    /**
+     * Returns whether the database is PostgreSQL, MySQL or MariaDB.
+     *
+     * @throws SQLException as the driver throws it
+     */
+    public static boolean supports(Connection connection) throws SQLException {
+        return Product.of(connection).isPresent();
+    }
+
+    /**
+     * Returns whether both connections use the same table, also if they come from different pools. A thread with two open transactions must
+     * not claim a row in the second one that the first one holds. Sends one query on each.
+     *
+     * @throws SQLException as the driver throws it
+     */
+    public static boolean isShared(Connection first, Connection second) throws SQLException {
+        return supports(first) && supports(second) && locationOf(first).equals(locationOf(second));
+    }
+
+    private static String locationOf(Connection connection) throws SQLException {
+        return FenceTable.of(connection).location(new TimedConnection(connection, Deadline.in(ANSWER_WITHIN)));
+    }
+}

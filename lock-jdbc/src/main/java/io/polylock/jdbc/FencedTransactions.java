@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import io.polylock.DistributedLock;
+import io.polylock.Lease;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import org.jdbi.v3.core.ConnectionException;
+import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.HandleCallback;
+import org.jdbi.v3.core.HandleConsumer;
+import org.jdbi.v3.core.Handles;
+import org.jdbi.v3.core.Jdbi;
+import org.jspecify.annotations.Nullable;
+
+/** Runs transactions of Jdbi under a lock and behind the {@link Fence}. Keep one object for each database. Thread-safe. */
+public final class FencedTransactions {
+
+    private final Jdbi jdbi;
+    private final Fence fence;
+
+    private FencedTransactions(Jdbi jdbi) {
+        this.jdbi = jdbi;
+        this.fence = new Fence(task -> {
+            try (Handle handle = jdbi.open()) {
+                // On a single connection, the handle would roll back the transaction of another thread.
+                handle.getConfig(Handles.class).setForceEndTransactions(false);
+                task.run(handle.getConnection());
+            } catch (ConnectionException e) {
+                throw new SQLException(e);
+            }
+        });
+    }
+
+    /**
+     * Returns the transactions of a database. Does not connect.
+     *
+     * @param jdbi on PostgreSQL, MySQL or MariaDB, with connections in autocommit mode
+     */
+    public static FencedTransactions of(Jdbi jdbi) {
+        return new FencedTransactions(Objects.requireNonNull(jdbi, "jdbi"));
+    }
+
+    /** Creates the table like {@link Fence#createTable}. */
+    public void createTable() {
+        fence.createTable();
+    }
+
+    /**
+     * Acquires the lock, begins a transaction, claims the row of the lock, runs the callback, commits, and releases the lock. An exception
+     * of the callback or of {@link Fence#claim} rolls the transaction back. After a commit the call returns, even if the lock is lost then.
+     *
+     * @param wait the longest wait for the lock and its row together
+     * @return the result of the callback
+     * @throws ClaimRefusedException if the fence refused the transaction; the callback has not run
+     * @throws io.polylock.LockTimeoutException if the lock or its row was not free in time; the callback has not run
+     * @throws io.polylock.LeaseLostException if the lock was lost during the callback; the transaction was rolled back
+     * @throws IllegalStateException if the thread is in a transaction of this {@code Jdbi}, which would commit after the release
+     */
+    public <T extends @Nullable Object, X extends Exception> T call(
+            DistributedLock lock, Duration wait, HandleCallback<T, X> callback) throws X, InterruptedException {
+        Objects.requireNonNull(callback, "callback");
+        long startNanos = System.nanoTime();
+        Lease lease = lock.acquire(wait);
+        try {
+            return jdbi.withHandle(handle -> withoutTransaction(handle).inTransaction(transaction -> {
+                Duration rest =
+                        Collections.max(List.of(Duration.ZERO, wait.minusNanos(System.nanoTime() - startNanos)));
+                fence.claimFirst(transaction.getConnection(), rest, List.of(lease));
+                T result = callback.withHandle(transaction);
+                if (!lease.isHeld()) {
+                    lease.close(); // throws with the cause of the loss
+                }
+                return result;
+            }));
+        } finally {
+            lease.release();
+        }
+    }
+
+    /** Like {@link #call}, for a callback without a result. */
+    public <X extends Exception> void run(DistributedLock lock, Duration wait, HandleConsumer<X> callback)
+            throws X, InterruptedException {
+        call(lock, wait, callback.asCallback());
+    }
+
+    private static Handle withoutTransaction(Handle handle) {
+        if (handle.isInTransaction()) {
+            throw new IllegalStateException(
+                    "a fenced transaction must commit before its lock is released, but its connection is in a"
+                            + " transaction already; call it outside of that one, turn on autocommit in the pool, or use Fence.claim");
+        }
+        return handle;
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
+import static io.polylock.jdbc.FenceFixture.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.servers.PostgresServer;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.Jdbi;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+class PostgresFenceIT {
+
+    @AutoClose
+    private static final PostgresServer SERVER = PostgresServer.start();
+
+    @TestFactory
+    Stream<DynamicTest> rules() {
+        return FenceScenarios.on(SERVER.url());
+    }
+
+    @Test
+    void theCleanupKeepsARowThatASnapshotLacks() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Handle old = db.begin(Connection.TRANSACTION_REPEATABLE_READ);
+            FenceFixture.number(old, "SELECT n FROM counter");
+            Lease lease = db.lease("a");
+            db.claim(db.begin(), lease).commit();
+            FenceScenarios.passTwoHours(db);
+
+            FenceScenarios.cleanUp(db);
+
+            FenceScenarios.assertRefused(STALE_SNAPSHOT, () -> db.claim(old, lease));
+        }
+    }
+
+    @Test
+    void anotherSchemaHasAnotherFence() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            db.execute("CREATE SCHEMA tenant");
+            var tenant = db.pool(SERVER.url() + "&currentSchema=tenant");
+            Fence.of(tenant).createTable();
+            try (Connection first = db.pool.getConnection();
+                    Connection second = tenant.getConnection()) {
+                assertThat(Fence.isShared(first, second)).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void theCleanupLeavesTheTransactionOfASingleConnectionAlone() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url());
+                Connection only = DriverManager.getConnection(SERVER.url())) {
+            FencedTransactions.of(Jdbi.create(only)).run(db.locks.lock("a"), PATIENCE, handle -> {
+                FenceFixture.increment(handle);
+                FenceScenarios.awaitCleanup();
+                assertThat(db.number("SELECT count(*) FROM polylock_fence")).isZero();
+            });
+            assertThat(db.number("SELECT n FROM counter")).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void anotherProductIsRefused() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url());
+                Connection h2 = DriverManager.getConnection("jdbc:h2:mem:")) {
+            h2.setAutoCommit(false);
+            assertThat(Fence.supports(h2)).isFalse();
+            assertThatExceptionOfType(LockBackendException.class)
+                    .isThrownBy(() -> db.fence.claim(h2, PATIENCE, List.of(db.lease("a"))))
+                    .withMessageContaining("needs PostgreSQL, MySQL or MariaDB");
+        }
+    }
+}
