@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the code on the pages of recipes, permits and read-write locks is the code that the tests of this module compile and run. */
+/** Checks that the code on the pages of recipes, the fence, permits and read-write locks is the code that the tests of this module compile and run. */
 class RecipesPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
@@ -26,6 +26,7 @@ class RecipesPageTest {
     @Test
     void theCodeOnThePageIsTheCodeOfTheTests() throws IOException {
         String page = Files.readString(ROOT.resolve("docs/recipes.md"))
+                + Files.readString(ROOT.resolve("docs/fence.md"))
                 + Files.readString(ROOT.resolve("docs/permits-and-leaders.md"))
                 + Files.readString(ROOT.resolve("docs/read-write-locks.md"));
         Map<String, String> shown = snippets(ON_THE_PAGE, page);

@@ -33,11 +33,11 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         }
         wait.acquired();
         if (acquired.isPresent()) {
-            return runAndRelease(joined, acquired.get());
+            return runAndRelease(joined, acquired.get(), wait);
         }
         boolean endsWithOuterCall = joined.stream().allMatch(thread::isInCallWith);
         watchMethod(endsWithOuterCall ? Transactions.Caller.NONE : transactions.callerOf(call));
-        return attempt(() -> thread.run(call, joined));
+        return attempt(() -> runBehindFence(joined, wait));
     }
 
     /** Returns nothing if the thread holds all locks already. */
@@ -76,7 +76,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
     /** Runs the call under the locks of outer calls and its own ones. */
     @SuppressWarnings("FutureReturnValueIgnored") // The caller of the method gets the future.
     @Nullable
-    Object runAndRelease(List<HeldLocks> joined, HeldLocks acquired) throws Throwable {
+    Object runAndRelease(List<HeldLocks> joined, HeldLocks acquired, LockWait wait) throws Throwable {
         ThreadLeases thread = ThreadLeases.current();
         List<HeldLocks> all =
                 Stream.concat(joined.stream(), Stream.of(acquired)).toList();
@@ -85,7 +85,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         thread.add(acquired);
         Object result;
         try {
-            result = runOnCurrentData(all, acquired);
+            result = runOnCurrentData(all, acquired, wait);
         } catch (Throwable failure) {
             try {
                 if (!isKept(acquired, caller)) {
@@ -111,6 +111,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
     private void watchMethod(Transactions.Caller caller) {
         call.aroundMethod(method -> {
             caller.beforeMethod();
+            call.fence().beforeMethod(call);
             Object result = method.proceed();
             caller.afterMethod();
             if (!(result instanceof CompletionStage)) {
@@ -128,12 +129,19 @@ record BlockingCall(LockedCall call, Transactions transactions) {
         return kept;
     }
 
-    private @Nullable Object runOnCurrentData(List<HeldLocks> all, HeldLocks acquired) throws Throwable {
+    private @Nullable Object runOnCurrentData(List<HeldLocks> all, HeldLocks acquired, LockWait wait) throws Throwable {
         return attempt(() -> {
             transactions.refreshData(call);
             acquired.requireHeld();
-            return ThreadLeases.current().run(call, all);
+            return runBehindFence(all, wait);
         });
+    }
+
+    private @Nullable Object runBehindFence(List<HeldLocks> locks, LockWait wait) throws Throwable {
+        CurrentLease.Scope fenced = call.fence().enter(call, locks, wait);
+        try (fenced) {
+            return ThreadLeases.current().run(call, locks);
+        }
     }
 
     private interface Work {

@@ -16,12 +16,13 @@ record EventLoopCall(LockedCall call, Transactions transactions) {
     }
 
     CompletableFuture<?> run() {
+        LockWait wait = call.startWait(Optional.empty());
         CompletableFuture<Optional<HeldLocks>> acquisition =
-                AsyncAcquisition.start(call, call.startWait(Optional.empty()), call.names(), Stream.empty());
+                AsyncAcquisition.start(call, wait, call.names(), Stream.empty());
         CompletableFuture<Void> onWorker = new CompletableFuture<>();
         // A copy, because a stage that was cancelled would not run and so not release.
         CompletableFuture<?> result = onWorker.thenCompose(started -> acquisition)
-                .thenCompose(this::runIfAcquired)
+                .thenCompose(locks -> runIfAcquired(locks, wait))
                 .copy();
         var unusedStart =
                 acquisition.whenCompleteAsync((locks, failure) -> onWorker.complete(null), new ReactorWorker(call));
@@ -29,10 +30,10 @@ record EventLoopCall(LockedCall call, Transactions transactions) {
         return result;
     }
 
-    private CompletionStage<?> runIfAcquired(Optional<HeldLocks> locks) {
+    private CompletionStage<?> runIfAcquired(Optional<HeldLocks> locks, LockWait wait) {
         try {
             Object result = locks.isPresent()
-                    ? new BlockingCall(call, transactions).runAndRelease(List.of(), locks.get())
+                    ? new BlockingCall(call, transactions).runAndRelease(List.of(), locks.get(), wait)
                     : null;
             return result instanceof CompletionStage<?> work ? work : CompletableFuture.completedFuture(null);
         } catch (Throwable e) {

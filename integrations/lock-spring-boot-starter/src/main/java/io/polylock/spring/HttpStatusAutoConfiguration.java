@@ -25,7 +25,7 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.mvc.annotation.ResponseStatusExceptionResolver;
 import reactor.core.publisher.Mono;
 
-/** Answers 409 for a taken lock and 503 for a failed store, after the exception handlers of the application have declined. */
+/** Answers 409 for a taken lock or a refused claim, and 503 for a failed store, after the exception handlers of the application have declined. */
 @AutoConfiguration(
         beforeName = {
             "org.springframework.boot.autoconfigure.web.reactive.error.ErrorWebFluxAutoConfiguration",
@@ -39,7 +39,7 @@ final class HttpStatusAutoConfiguration {
         if (failure instanceof CompletionException || failure instanceof ExecutionException) {
             return answerFor(failure.getCause());
         }
-        if (failure instanceof LockTimeoutException) {
+        if (failure != null && (failure instanceof LockTimeoutException || isRefusedClaim(failure))) {
             LogFactory.getLog(Locked.class).debug("A request gets the status 409: " + failure.getMessage());
             return Optional.of(new ResponseStatusException(HttpStatus.CONFLICT, "The resource is in use."));
         }
@@ -49,6 +49,11 @@ final class HttpStatusAutoConfiguration {
                     new ResponseStatusException(HttpStatus.SERVICE_UNAVAILABLE, "The service is unavailable."));
         }
         return Optional.empty();
+    }
+
+    /** Compares the name, because the application may lack lock-jdbc. */
+    private static boolean isRefusedClaim(Throwable failure) {
+        return failure.getClass().getName().equals("io.polylock.jdbc.ClaimRefusedException");
     }
 
     @Configuration(proxyBeanMethods = false)

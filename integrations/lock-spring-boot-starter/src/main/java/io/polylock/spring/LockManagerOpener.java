@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
@@ -34,7 +35,10 @@ final class LockManagerOpener {
             ManagerOptions options = properties.managerOptions(listeners);
             String url = new UrlLogin(properties.username(), properties.password()).addTo(properties.url());
             ReopeningBackend backend = beans.getBean(StoreLifecycle.class)
-                    .open(url.isEmpty() ? onlyOne(stores).backend() : () -> LockBackend.open(properties.applyTo(url)));
+                    .open(
+                            url.isEmpty()
+                                    ? onlyOne(forLocks(stores, properties)).backend()
+                                    : () -> LockBackend.open(properties.applyTo(url)));
             manager = LockManager.of(backend, options);
             if (ClassUtils.isPresent("io.polylock.jdbc.JdbcLockBackend", LockManagerOpener.class.getClassLoader())) {
                 prepare(manager, () -> JdbcStore.prepare(backend, properties, beans));
@@ -62,6 +66,15 @@ final class LockManagerOpener {
         } finally {
             IN_PREPARATION.remove();
         }
+    }
+
+    /** An application may have lock-jdbc for the fence alone. */
+    private static List<LockStore> forLocks(List<LockStore> stores, PolylockProperties properties) {
+        return properties.fence() && stores.size() > 1
+                ? stores.stream()
+                        .filter(store -> !store.connections().contains(DataSource.class))
+                        .toList()
+                : stores;
     }
 
     private static LockStore onlyOne(List<LockStore> stores) {

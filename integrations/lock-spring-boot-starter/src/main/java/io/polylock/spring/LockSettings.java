@@ -23,6 +23,10 @@ record LockSettings(Duration ttl, Duration minHold, Optional<Duration> maxHold, 
         return mode == LockMode.WRITE ? this : other;
     }
 
+    boolean isExclusive() {
+        return mode == LockMode.WRITE && permits == 1;
+    }
+
     boolean equalsExceptMode(LockSettings other) {
         return equals(new LockSettings(other.ttl, other.minHold, other.maxHold, other.permits, mode));
     }

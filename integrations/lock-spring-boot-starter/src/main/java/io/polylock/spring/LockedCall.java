@@ -23,7 +23,8 @@ record LockedCall(
         Attempts attempts,
         LockManager manager,
         ObservationRegistry observationRegistry,
-        StaleData staleData) {
+        StaleData staleData,
+        CallFence fence) {
 
     private static final String INNER_ADVICE = LockedCall.class.getName();
 
@@ -61,6 +62,10 @@ record LockedCall(
 
     void warnOfEarlyRelease(String cause, String remedy) {
         staleData.warn(method, earlyRelease(cause, remedy));
+    }
+
+    void warnOfMissingFence(String cause, String remedy) {
+        staleData.warn(method, "is not covered by polylock.fence, because " + cause + ": " + remedy);
     }
 
     private static String earlyRelease(String cause, String remedy) {

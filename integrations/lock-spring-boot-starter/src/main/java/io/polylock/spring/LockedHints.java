@@ -20,6 +20,7 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
     /** The starter looks for these by name. */
     private static final List<String> OPTIONAL_CLASSES = List.of(
             "com.zaxxer.hikari.HikariDataSource",
+            "io.polylock.jdbc.Fence",
             "io.polylock.jdbc.JdbcLockBackend",
             "jakarta.persistence.EntityManager",
             "kotlinx.coroutines.reactor.MonoKt",
@@ -35,8 +36,15 @@ final class LockedHints implements ReflectiveProcessor, RuntimeHintsRegistrar {
 
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
-        hints.resources().registerPattern("io/polylock/jdbc/polylock.sql");
-        hints.resources().registerPattern("io/polylock/jdbc/polylock-mysql.sql");
+        hints.resources().registerPattern("io/polylock/jdbc/*.sql");
+        for (String manager :
+                List.of("jdbc.datasource.DataSourceTransactionManager", "orm.jpa.JpaTransactionManager")) {
+            hints.reflection()
+                    .registerTypeIfPresent(
+                            loader,
+                            "org.springframework." + manager,
+                            type -> type.withMethod("getDataSource", List.of(), ExecutableMode.INVOKE));
+        }
         hints.reflection().registerType(LockKey.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
         hints.reflection()
                 .registerTypeIfPresent(

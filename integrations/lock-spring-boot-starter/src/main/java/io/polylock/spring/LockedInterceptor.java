@@ -18,6 +18,7 @@ final class LockedInterceptor implements MethodInterceptor {
             ClassUtils.isPresent("reactor.core.scheduler.Schedulers", LockedInterceptor.class.getClassLoader());
 
     private final LockedMethods methods;
+    private final CallFence fence;
     // Suppliers, because Spring creates the interceptor before all other beans.
     private final SingletonSupplier<LockManager> manager;
     private final SingletonSupplier<Transactions> transactions;
@@ -25,7 +26,8 @@ final class LockedInterceptor implements MethodInterceptor {
     private final SingletonSupplier<SharedCaches> caches;
     private final SingletonSupplier<StaleData> staleData;
 
-    LockedInterceptor(LockedMethods methods, BeanFactory beans) {
+    LockedInterceptor(LockedMethods methods, CallFence fence, BeanFactory beans) {
+        this.fence = fence;
         this.methods = methods;
         this.manager =
                 SingletonSupplier.of(() -> LockManagerOpener.inPreparation().orElseGet(() -> manager(beans)));
@@ -47,7 +49,8 @@ final class LockedInterceptor implements MethodInterceptor {
                 Attempts.of(method, (ProxyMethodInvocation) invocation),
                 manager.obtain(),
                 observationRegistry.obtain(),
-                staleData.obtain());
+                staleData.obtain(),
+                fence);
         caches.obtain().watchFor(call);
         return switch (method.resultKind()) {
             case MONO -> ReactiveCall.mono(call);

@@ -15,4 +15,10 @@ final class OneTimeWarnings {
             LogFactory.getLog(Locked.class).warn(message);
         }
     }
+
+    void inform(String message) {
+        if (logged.add(message)) {
+            LogFactory.getLog(Locked.class).info(message);
+        }
+    }
 }

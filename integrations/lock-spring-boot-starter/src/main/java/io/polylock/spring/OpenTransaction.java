@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.jta.JtaTransactionObject;
 import org.springframework.transaction.support.DefaultTransactionStatus;
@@ -49,6 +50,7 @@ final class OpenTransaction {
     private final AtomicInteger pendingCallbacks = new AtomicInteger();
     private volatile Phase phase = Phase.BEGINNING;
     private volatile boolean suspended;
+    private Optional<FencedTransaction> fenced = Optional.empty();
 
     private OpenTransaction(Optional<TransactionExecution> execution) {
         this.execution = execution;
@@ -81,6 +83,18 @@ final class OpenTransaction {
         return OF_THREAD.get().stream().filter(OpenTransaction::isWritable).toList();
     }
 
+    /** Includes the suspended ones. */
+    static List<OpenTransaction> all() {
+        return OF_THREAD.get();
+    }
+
+    /** Returns the locks under which the last callbacks of this thread's transactions run. */
+    static Stream<HeldLocks> locksOfCallbacks() {
+        return OF_THREAD.get().stream()
+                .filter(transaction -> transaction.phase == Phase.COMPLETING)
+                .flatMap(transaction -> transaction.used.stream());
+    }
+
     /** Follows the current scope of synchronization, whose beginning no transaction manager has reported. */
     static OpenTransaction ofCurrentScope() {
         return OF_THREAD.get().stream()
@@ -96,6 +110,14 @@ final class OpenTransaction {
         phase = Phase.RUNNING;
         registerLastCallback();
         return this;
+    }
+
+    void fence(FencedTransaction claims) {
+        fenced = Optional.of(claims);
+    }
+
+    Optional<FencedTransaction> fenced() {
+        return fenced;
     }
 
     /** Returns those that the transaction manager has bound at the beginning: none with JTA. */
@@ -189,6 +211,7 @@ final class OpenTransaction {
         }
         if (status != TransactionSynchronization.STATUS_COMMITTED) {
             used.forEach(locks -> locks.attempts().notCommitted());
+            fenced.ifPresent(claims -> claims.rolledBack()); // A method reference would need lock-jdbc.
         }
         if (!releases.isEmpty()) {
             commitLateWrites();

@@ -14,6 +14,7 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -44,8 +45,9 @@ final class OptionalConfiguration {
         }
 
         @Bean
-        static TransactionEventsRegistrar polylockTransactionEventsRegistrar() {
-            return new TransactionEventsRegistrar();
+        static TransactionEventsRegistrar polylockTransactionEventsRegistrar(
+                @Qualifier("polylockFence") CallFence fence) {
+            return new TransactionEventsRegistrar(fence);
         }
 
         /** Spring Boot registers this listener with the transaction managers that it configures. */

@@ -62,13 +62,20 @@ public final class PolylockAutoConfiguration {
     }
 
     @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static CallFence polylockFence(@Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
+        return CallFence.of(beans.get());
+    }
+
+    @Bean
     @Fallback
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor polylockAdvisor(
             @Qualifier("polylockMethods") LockedMethods methods,
+            @Qualifier("polylockFence") CallFence fence,
             @Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
         DefaultPointcutAdvisor advisor =
-                new DefaultPointcutAdvisor(methods, new LockedInterceptor(methods, beans.get()));
+                new DefaultPointcutAdvisor(methods, new LockedInterceptor(methods, fence, beans.get()));
         advisor.setOrder(ORDER);
         return advisor;
     }

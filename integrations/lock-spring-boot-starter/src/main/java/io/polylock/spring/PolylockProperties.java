@@ -26,7 +26,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param keyPrefix Start of the keys in Redis. Processes exclude each other only if they use the same prefix.
  * @param table Table in PostgreSQL, MySQL or MariaDB. On the last two, the schema public means the database of the
  *     connection. Processes exclude each other only if they use the same table.
- * @param createTable Whether a missing table is created at the start. A migration can run io/polylock/jdbc/polylock.sql
+ * @param createTable Whether missing tables are created at the start: that of the locks, and that of the fence. A migration can run io/polylock/jdbc/polylock.sql
  *     (PostgreSQL) or io/polylock/jdbc/polylock-mysql.sql (MySQL and MariaDB) instead.
  * @param collection Collection in MongoDB. Processes exclude each other only if they use the same database and collection.
  * @param poolSize Maximum size of the pool that the locks get with the settings of the application's connection. If it is
@@ -35,6 +35,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     application for connections.
  * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
  * @param staleData Whether a @Locked method that may get data from before its lock, or release the lock before its work has ended, causes a warning or fails.
+ * @param fence Whether each JDBC or JPA transaction of a @Locked method first claims the rows of its locks in the table polylock_fence
+ *     of its database, so that it cannot lose an update. Needs lock-jdbc.
  */
 @ConfigurationProperties("polylock")
 record PolylockProperties(
@@ -53,7 +55,8 @@ record PolylockProperties(
         @DefaultValue("4") int poolSize,
         @DefaultValue("false") boolean sharePool,
         @DefaultValue("1h") Duration retention,
-        @DefaultValue("warn") StaleData.Reaction staleData) {
+        @DefaultValue("warn") StaleData.Reaction staleData,
+        @DefaultValue("false") boolean fence) {
 
     private static final String DEFAULT_PREFIX = "lock:";
     private static final String DEFAULT_TABLE = "public.polylock";

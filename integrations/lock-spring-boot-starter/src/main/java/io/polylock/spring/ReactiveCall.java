@@ -68,6 +68,7 @@ final class ReactiveCall {
     }
 
     private static Mono<TransactionScope> scopeOf(LockedCall call) {
+        call.fence().warnOfReactive(call);
         call.aroundMethod(method -> ReactiveWork.aroundMethod(method.proceed()));
         return ReactiveTransactions.callerOf(call);
     }

@@ -129,10 +129,15 @@ final class SpringTransactions implements Transactions {
     }
 
     private void checkInTransactionOfCaller(LockedCall call) {
-        if (Stream.concat(jdbcConnections(), jpaConnections()).distinct().anyMatch(Snapshots::isKeptBy)) {
+        if (Stream.concat(jdbcConnections(), jpaConnections())
+                .distinct()
+                .filter(connection -> !call.fence().checksSnapshot(call, connection))
+                .anyMatch(Snapshots::isKeptBy)) {
             call.reportStaleData(
                     "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
-                    LOCK_FIRST + ", or give the transaction the isolation level READ_COMMITTED");
+                    LOCK_FIRST
+                            + ", give the transaction the isolation level READ_COMMITTED, or set polylock.fence=true, which refuses a stale"
+                            + " snapshot in a transaction that writes to PostgreSQL, MySQL or MariaDB under exclusive locks");
         }
         if (HAS_MONGODB && MongoSnapshots.areKeptByThread()) {
             call.reportStaleData(
@@ -173,7 +178,7 @@ final class SpringTransactions implements Transactions {
         return HAS_JDBC ? Jdbc.connections(resources(Object.class)) : Stream.empty();
     }
 
-    private static Stream<Connection> jpaConnections() {
+    static Stream<Connection> jpaConnections() {
         return HAS_JPA ? EntityManagers.connections() : Stream.empty();
     }
 

@@ -31,4 +31,9 @@ final class StaleData {
     void warn(LockedMethod method, String problem) {
         warnings.warn("The @Locked method " + method + " " + problem);
     }
+
+    /** For a limit that a correct method has too. */
+    void inform(LockedMethod method, String limit) {
+        warnings.inform("The @Locked method " + method + " " + limit);
+    }
 }

@@ -14,15 +14,28 @@ import org.springframework.transaction.TransactionExecutionListener;
  */
 final class TransactionEventsRegistrar implements BeanPostProcessor, AopInfrastructureBean {
 
+    private final CallFence fence;
+
+    TransactionEventsRegistrar(CallFence fence) {
+        this.fence = fence;
+    }
+
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        if (bean instanceof ConfigurableTransactionManager manager
-                && manager.getTransactionExecutionListeners().stream().noneMatch(TransactionEvents.class::isInstance)) {
-            // A new list, because the present one may be immutable.
-            List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
-            listeners.add(new TransactionEvents());
-            manager.setTransactionExecutionListeners(listeners);
+        if (bean instanceof ConfigurableTransactionManager manager) {
+            addLast(manager, new TransactionEvents());
+            fence.watch(manager);
         }
         return bean;
+    }
+
+    /** Does nothing if the manager has a listener of this class. */
+    static void addLast(ConfigurableTransactionManager manager, TransactionExecutionListener listener) {
+        // A new list, because the present one may be immutable.
+        List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
+        if (listeners.stream().noneMatch(listener.getClass()::isInstance)) {
+            listeners.add(listener);
+            manager.setTransactionExecutionListeners(listeners);
+        }
     }
 }

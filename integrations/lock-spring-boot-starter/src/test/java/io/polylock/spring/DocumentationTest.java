@@ -79,7 +79,7 @@ class DocumentationTest {
         assertThat(attributes).hasSize(10).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
 
         List<String> properties = properties();
-        assertThat(properties).hasSize(16).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
+        assertThat(properties).hasSize(17).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
     }
 
     private static String snippet(String name) throws IOException {

@@ -3,9 +3,16 @@ package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.Lease;
 import io.polylock.LockBackendException;
+import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
+import io.polylock.jdbc.Fence;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -15,6 +22,7 @@ import org.springframework.boot.test.context.runner.ReactiveWebApplicationContex
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.http.HttpStatus;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
 import org.springframework.mock.http.server.reactive.MockServerHttpResponse;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
@@ -41,6 +49,16 @@ class HttpStatusTest {
             throw new LockTimeoutException("secret", Duration.ZERO, Optional.empty(), Optional.empty());
         }
 
+        @GetMapping("/refused")
+        void refused() throws InterruptedException, SQLException {
+            try (LockManager locks = LockManager.open("memory:HttpStatusTest");
+                    Connection connection = DriverManager.getConnection("jdbc:h2:mem:")) {
+                Lease ended = locks.lock("secret").acquire(Duration.ofSeconds(30));
+                ended.release();
+                Fence.of(new DriverManagerDataSource()).claim(connection, Duration.ZERO, List.of(ended));
+            }
+        }
+
         @GetMapping("/failed")
         void failed() {
             throw new CompletionException(new LockBackendException(LockBackendException.Outcome.UNKNOWN, "secret"));
@@ -61,6 +79,7 @@ class HttpStatusTest {
                 .withUserConfiguration(DelegatingWebMvcConfiguration.class, Orders.class);
         runner.run(context -> {
             assertThat(mvcStatus(context, "/taken")).isEqualTo(409);
+            assertThat(mvcStatus(context, "/refused")).isEqualTo(409);
             assertThat(mvcStatus(context, "/failed")).isEqualTo(503);
         });
         runner.withBean(OwnHandler.class)

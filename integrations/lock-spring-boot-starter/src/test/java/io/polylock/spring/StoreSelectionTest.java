@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +75,18 @@ class StoreSelectionTest {
                 .hasMessageContainingAll("the RedissonClient with lock-redisson", "the DataSource with lock-jdbc"));
         both.withPropertyValues("polylock.url=memory:StoreSelectionTest")
                 .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @Test
+    void theFenceLeavesTheLocksInTheirStore() {
+        runner.withBean(DataSource.class, DriverManagerDataSource::new)
+                .withBean(
+                        LockStore.class,
+                        () -> new LockStore(
+                                "another store", List.of(), () -> LockBackend.open(BackendUrl.parse("memory:other"))))
+                .withPropertyValues("polylock.fence=true")
+                .run(context -> assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                        .isTrue());
     }
 
     private static RedissonClient unusedClient() {

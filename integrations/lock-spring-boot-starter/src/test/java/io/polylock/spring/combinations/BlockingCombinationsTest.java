@@ -18,6 +18,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -28,6 +29,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -50,13 +52,13 @@ class BlockingCombinationsTest {
     @EnableTransactionManagement(proxyTargetClass = true)
     static class Databases {
         @Bean
-        RecordingJdbc first(Judge.Journals journals) {
-            return new RecordingJdbc(journals);
+        RecordingJdbc first(Judge.Journals journals, Environment settings) {
+            return new RecordingJdbc(journals, settings.getProperty("first", "jdbc:h2:mem:" + UUID.randomUUID()));
         }
 
         @Bean
-        RecordingJdbc second(Judge.Journals journals) {
-            return new RecordingJdbc(journals);
+        RecordingJdbc second(Judge.Journals journals, Environment settings) {
+            return new RecordingJdbc(journals, settings.getProperty("second", "jdbc:h2:mem:" + UUID.randomUUID()));
         }
 
         @Bean("SECOND")
@@ -184,7 +186,11 @@ class BlockingCombinationsTest {
     @ParameterizedTest
     @ValueSource(classes = {Jdbc.class, Jpa.class})
     void aLockIsReleasedAfterTheWorkOfItsMethod(Class<?> access) {
-        try (Judge judge = new Judge(access)) {
+        run(access);
+    }
+
+    static void run(Class<?> access, String... properties) {
+        try (Judge judge = new Judge(access, properties)) {
             Stores stores = new Stores(judge.context());
             for (Declaration declaration : Declaration.ALL) {
                 Service service = declaration.beanIn(judge.context());

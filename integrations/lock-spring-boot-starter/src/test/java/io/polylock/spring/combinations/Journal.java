@@ -25,6 +25,7 @@ final class Journal {
 
     private final LockManager manager;
     private final List<Entry> entries = new CopyOnWriteArrayList<>();
+    private final List<Boolean> fenceAtWrites = new CopyOnWriteArrayList<>();
     private volatile Optional<Lease> lease = Optional.empty();
 
     Journal(LockManager manager) {
@@ -39,6 +40,19 @@ final class Journal {
     void record(String step) {
         boolean held = !isFree() && lease.map(Lease::isHeld).orElse(true);
         entries.add(new Entry(step, held ? Lock.HELD : Lock.RELEASED));
+    }
+
+    /** @param lockedFences the transactions that hold a row of the fence in the database of the write */
+    void recordFence(long lockedFences) {
+        fenceAtWrites.add(lockedFences > 0);
+    }
+
+    boolean hasFencedWrite() {
+        return fenceAtWrites.contains(true);
+    }
+
+    boolean hasUnfencedWrite() {
+        return fenceAtWrites.contains(false);
     }
 
     boolean isFree() {

@@ -3,20 +3,15 @@ package io.polylock.spring.combinations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.polylock.LockManager;
-import io.polylock.spring.Locked;
+import io.polylock.spring.Warnings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -34,15 +29,15 @@ final class Judge implements AutoCloseable {
     }
 
     private final ConfigurableApplicationContext context;
-    private final Logger logger = (Logger) LoggerFactory.getLogger(Locked.class);
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+    private final Warnings log;
     private final List<String> faults = new ArrayList<>();
     private volatile Journal journal;
     private int combinations;
     private int written;
     private int warned;
+    private int fenced;
 
-    Judge(Class<?> configuration) {
+    Judge(Class<?> configuration, String... properties) {
         context = new SpringApplicationBuilder(configuration)
                 .web(WebApplicationType.NONE)
                 .properties(
@@ -52,14 +47,12 @@ final class Judge implements AutoCloseable {
                         "logging.level.reactor=off",
                         "polylock.url=memory:" + configuration.getName(),
                         "polylock.answer-within=30s")
+                .properties(properties)
                 .initializers(
                         starting -> starting.getBeanFactory().registerSingleton("journals", (Journals) this::journal))
                 .run();
         journal = new Journal(context.getBean(LockManager.class));
-        log.list = new CopyOnWriteArrayList<>();
-        log.start();
-        logger.addAppender(log);
-        logger.setAdditive(false);
+        log = new Warnings();
     }
 
     /** Gives the stores the journal of the current call. */
@@ -87,10 +80,7 @@ final class Judge implements AutoCloseable {
                     .isPositive();
             LockSupport.parkNanos(50_000);
         }
-        List<String> warnings = log.list.stream()
-                .map(ILoggingEvent::getFormattedMessage)
-                .filter(message -> message.contains("release its lock"))
-                .toList();
+        List<String> warnings = warningsWith("release its lock");
         List<Journal.Entry> entries = journal.entries();
         combinations++;
         written += entries.isEmpty() ? 0 : 1;
@@ -99,12 +89,20 @@ final class Judge implements AutoCloseable {
             faults.add(combination + " released early: " + entries);
         } else if (!warnings.isEmpty() && demand == Demand.RULE) {
             faults.add(combination + " only warned: " + warnings);
+        } else if (journal.hasUnfencedWrite()
+                && (demand == Demand.RULE || warningsWith("polylock.fence").isEmpty())) {
+            faults.add(combination + " wrote without the fence: " + entries);
         }
+        fenced += journal.hasFencedWrite() ? 1 : 0;
+    }
+
+    private List<String> warningsWith(String text) {
+        return log.messages().stream().filter(message -> message.contains(text)).toList();
     }
 
     /** The starter logs a warning once, but it must excuse only the call that has caused it. */
     private void forgetWarnings() {
-        log.list.clear();
+        log.clear();
         if (context.containsBean("polylockStaleData")) {
             Object warnings = ReflectionTestUtils.getField(context.getBean("polylockStaleData"), "warnings");
             Object logged = ReflectionTestUtils.getField(Objects.requireNonNull(warnings), "logged");
@@ -114,17 +112,19 @@ final class Judge implements AutoCloseable {
 
     void requireNoFault() {
         String figures = combinations + " combinations, " + written + " with writes, " + warned + " with a warning, "
-                + faults.size() + " wrong";
+                + fenced + " behind the fence, " + faults.size() + " wrong";
         System.out.println(figures);
         faults.forEach(System.out::println);
         assertThat(faults.stream().limit(10)).as(figures).isEmpty();
         assertThat(written).as(figures).isGreaterThan(combinations / 3);
+        if (context.getEnvironment().containsProperty("polylock.fence")) {
+            assertThat(fenced).as(figures).isGreaterThan(combinations / 4);
+        }
     }
 
     @Override
     public void close() {
-        logger.setAdditive(true);
-        logger.detachAppender(log);
+        log.close();
         context.close();
     }
 }

@@ -3,9 +3,11 @@ package io.polylock.spring.combinations;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -21,10 +23,10 @@ final class RecordingJdbc implements AutoCloseable {
     private final Judge.Journals journals;
     final DataSource dataSource;
 
-    RecordingJdbc(Judge.Journals journals) {
+    RecordingJdbc(Judge.Journals journals, String url) {
         this.journals = journals;
-        pool.setJdbcUrl("jdbc:h2:mem:" + UUID.randomUUID());
-        new JdbcTemplate(pool).execute("CREATE TABLE entry (id bigint)");
+        pool.setJdbcUrl(url);
+        new JdbcTemplate(pool).execute("CREATE TABLE IF NOT EXISTS entry (id bigint)");
         dataSource = advised(
                 DataSource.class,
                 pool,
@@ -35,10 +37,14 @@ final class RecordingJdbc implements AutoCloseable {
 
     private Connection recording(Connection connection) {
         AtomicBoolean uncommitted = new AtomicBoolean();
+        AtomicBoolean finished = new AtomicBoolean();
         return advised(Connection.class, connection, call -> {
             Object result = call.proceed();
             String name = call.getMethod().getName();
             boolean isToSavepoint = name.equals("rollback") && call.getArguments().length > 0;
+            if (name.equals("commit") || (name.equals("rollback") && !isToSavepoint)) {
+                finished.set(true);
+            }
             if (ENDS.contains(name) && !isToSavepoint && uncommitted.getAndSet(false)) {
                 journals.current().record(name);
             }
@@ -50,10 +56,25 @@ final class RecordingJdbc implements AutoCloseable {
                 if (execution.getMethod().getName().equals("executeUpdate")) {
                     journals.current().record("write");
                     uncommitted.set(!connection.getAutoCommit());
+                    // The fence does not cover a callback on the connection of a finished transaction.
+                    if (uncommitted.get()
+                            && !finished.get()
+                            && pool.getJdbcUrl().startsWith("jdbc:postgresql")) {
+                        journals.current().recordFence(lockedFences(connection));
+                    }
                 }
                 return count;
             });
         });
+    }
+
+    private static long lockedFences(Connection connection) throws SQLException {
+        try (PreparedStatement query = connection.prepareStatement(
+                        "SELECT count(*) FROM pg_locks WHERE relation = 'polylock_fence'::regclass AND mode = 'RowExclusiveLock'");
+                ResultSet count = query.executeQuery()) {
+            count.next();
+            return count.getLong(1);
+        }
     }
 
     static <T> T advised(Class<T> type, Object target, MethodInterceptor advice) {

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.LockMode;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import reactor.core.publisher.Mono;
+
+/** An application with two pools and two transaction managers on the database of the property {@code url}. */
+@ImportAutoConfiguration(PolylockAutoConfiguration.class)
+@EnableTransactionManagement(proxyTargetClass = true)
+@Import(FencedShop.Methods.class)
+class FencedShop {
+
+    @Entity(name = "tally")
+    static class Tally {
+        @Id
+        long id;
+
+        long n;
+    }
+
+    /** All lock "a". */
+    static class Methods {
+        @Locked("a")
+        @Transactional
+        public void required(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "a", waitFor = "0s")
+        @Transactional
+        public void withoutWait(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void requiresNew(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
+        public void plain(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
+        @Transactional(readOnly = true)
+        public void readOnly(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "a", mode = LockMode.READ)
+        @Transactional
+        public void reader(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "a", permits = "2")
+        @Transactional
+        public void permit(Runnable work) {
+            work.run();
+        }
+
+        @Locked("a")
+        public Mono<String> reactive() {
+            return Mono.just("result");
+        }
+    }
+
+    @Bean
+    @Primary
+    HikariDataSource pool(Environment settings) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(settings.getRequiredProperty("url"));
+        pool.setMinimumIdle(0);
+        pool.setAutoCommit(settings.getProperty("auto-commit", Boolean.class, true));
+        return pool;
+    }
+
+    @Bean
+    HikariDataSource secondPool(Environment settings) {
+        return pool(settings);
+    }
+
+    @Bean
+    LocalContainerEntityManagerFactoryBean entities(DataSource pool) {
+        var factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setDataSource(pool);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(Tally.class.getName()));
+        return factory;
+    }
+
+    @Bean
+    @Primary
+    PlatformTransactionManager first(Environment settings, DataSource pool, EntityManagerFactory entities) {
+        return settings.containsProperty("jpa")
+                ? new JpaTransactionManager(entities)
+                : new JdbcTransactionManager(pool);
+    }
+
+    @Bean
+    JdbcTransactionManager second(@Qualifier("secondPool") DataSource pool) {
+        return new JdbcTransactionManager(pool);
+    }
+}
