@@ -5,7 +5,7 @@ module io.polylock.jdbc {
     requires transitive java.sql;
     requires com.zaxxer.hikari;
     requires io.leangen.geantyref; // of Jdbi, which has no module descriptor
-    requires transitive org.jdbi.v3.core;
+    requires org.jdbi.v3.core;
     requires org.postgresql.jdbc;
     requires static org.jspecify;
 
