@@ -2,8 +2,8 @@
 package io.polylock.jdbc;
 
 /**
- * Thrown if the {@link Fence} refuses a transaction that could lose an update. The transaction must be rolled back. The whole call can then
- * be repeated, with a new lease and a new transaction.
+ * Thrown if the {@link Fence} refuses a transaction that could lose an update. The transaction must be rolled back. It can then be
+ * repeated, with a new lease.
  */
 public final class ClaimRefusedException extends RuntimeException {
 

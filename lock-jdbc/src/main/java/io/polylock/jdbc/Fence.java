@@ -5,9 +5,6 @@ import io.polylock.Lease;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.fence.FenceMaintenance;
-import io.polylock.jdbc.internal.fence.FenceTable;
-import io.polylock.jdbc.internal.fence.TimedConnection;
-import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,8 +22,6 @@ import javax.sql.DataSource;
  * commits in one call.
  */
 public final class Fence {
-
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
     private final FenceMaintenance maintenance;
 
@@ -65,30 +60,32 @@ public final class Fence {
      *
      * @param connection in the transaction that then reads and writes; the application ends it
      * @param wait the longest wait for rows that other transactions hold; rounded up to whole seconds, and to at least one
+     * @return the claim, which only nested transactions need
      * @throws ClaimRefusedException if a lease is outdated, or the snapshot of the transaction is stale
      * @throws io.polylock.LockTimeoutException if another transaction held a row until the end of the wait
      * @throws io.polylock.LockBackendException if the table is missing, the database is another product, or a statement failed
      * @throws IllegalArgumentException if a lease has no fencing token; nothing was sent
      * @throws IllegalStateException if the connection is in autocommit mode; nothing was sent
      */
-    public void claim(Connection connection, Duration wait, Collection<Lease> leases) {
-        claim(connection, new Claims(leases, wait), Claims.Snapshot.POSSIBLE);
+    public Claim claim(Connection connection, Duration wait, Collection<Lease> leases) {
+        return make(new Claim(leases, wait), connection, Claim.Snapshot.POSSIBLE);
     }
 
     /**
-     * Like {@link #claim}, for a transaction that has read nothing without the rows. On MySQL and MariaDB it takes two statements instead of
-     * five, because it does not check the snapshot.
+     * Like {@link #claim}, for a transaction that has not read yet. On MySQL and MariaDB it takes two statements instead of five, because it
+     * does not check the snapshot.
      */
-    public void claimFirst(Connection connection, Duration wait, Collection<Lease> leases) {
-        claim(connection, new Claims(leases, wait), Claims.Snapshot.NONE);
+    public Claim claimFirst(Connection connection, Duration wait, Collection<Lease> leases) {
+        return make(new Claim(leases, wait), connection, Claim.Snapshot.NONE);
     }
 
-    private void claim(Connection connection, Claims claims, Claims.Snapshot snapshot) {
+    private Claim make(Claim claim, Connection connection, Claim.Snapshot snapshot) {
         Objects.requireNonNull(connection, "connection");
-        if (!claims.isEmpty()) {
-            claims.make(connection, snapshot);
+        if (!claim.isEmpty()) {
+            claim.make(connection, snapshot);
             maintenance.afterClaim(connection);
         }
+        return claim;
     }
 
     /**
@@ -98,19 +95,5 @@ public final class Fence {
      */
     public static boolean supports(Connection connection) throws SQLException {
         return Product.of(connection).isPresent();
-    }
-
-    /**
-     * Returns whether both connections use the same table, also if they come from different pools. A thread with two open transactions must
-     * not claim a row in the second one that the first one holds. Sends one query on each.
-     *
-     * @throws SQLException as the driver throws it
-     */
-    public static boolean isShared(Connection first, Connection second) throws SQLException {
-        return supports(first) && supports(second) && locationOf(first).equals(locationOf(second));
-    }
-
-    private static String locationOf(Connection connection) throws SQLException {
-        return FenceTable.of(connection).location(new TimedConnection(connection, Deadline.in(ANSWER_WITHIN)));
     }
 }

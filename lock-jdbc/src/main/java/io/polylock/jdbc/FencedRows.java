@@ -87,7 +87,7 @@ public final class FencedRows {
         if (token <= 0) {
             throw new IllegalArgumentException("a fencing token must be positive but was " + token);
         }
-        Claims.requireTransaction(connection);
+        Claim.requireTransaction(connection);
         boolean isMySql = Product.of(connection).equals(Optional.of(Product.MYSQL));
         Statements statements = isMySql ? mySql : postgres;
         try (PreparedStatement statement = connection.prepareStatement(statements.claim())) {

@@ -25,6 +25,7 @@ import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,6 +62,7 @@ final class FenceScenarios {
                 test(url, "a lease that ends during the wait is refused", FenceScenarios::endDuringWait),
                 test(url, "the wait is bounded, and other names do not wait", FenceScenarios::boundedWait),
                 test(url, "many names are claimed in their order and kept apart", FenceScenarios::manyNames),
+                test(url, "a claim covers other connections until its session ends", FenceScenarios::innerTransactions),
                 test(url, "readers and permits claim nothing", FenceScenarios::sharedLeases),
                 test(url, "the statements are counted", FenceScenarios::statements),
                 test(url, "a wrong setup names its remedy", FenceScenarios::setup),
@@ -207,6 +209,17 @@ final class FenceScenarios {
         claim.get().commit();
     }
 
+    private static void innerTransactions(FenceFixture db) throws Exception {
+        Connection inner = db.begin(TRANSACTION_REPEATABLE_READ).getConnection();
+        Claim claim;
+        try (Connection outer = DriverManager.getConnection(db.url)) {
+            outer.setAutoCommit(false);
+            claim = db.fence.claim(outer, PATIENCE, List.of(db.lease("a")));
+            assertThat(claim.covers(inner)).isTrue();
+        }
+        Eventually.until(PATIENCE, () -> !claim.covers(inner));
+    }
+
     private static void sharedLeases(FenceFixture db) throws Exception {
         try (Lease reader = db.locks.lock("a").withMode(LockMode.READ).acquire(PATIENCE);
                 Lease permit = db.locks.lock("b").withPermits(2).acquire(PATIENCE);
@@ -229,12 +242,10 @@ final class FenceScenarios {
 
     private static void setup(FenceFixture db) throws Exception {
         Lease lease = db.lease("a");
-        try (Connection autoCommit = db.pool.getConnection();
-                Connection otherPool = db.pool(db.url).getConnection()) {
+        try (Connection autoCommit = db.pool.getConnection()) {
             assertThatIllegalStateException()
                     .isThrownBy(() -> db.fence.claim(autoCommit, PATIENCE, List.of(lease)))
                     .withMessageContaining("autocommit");
-            assertThat(Fence.isShared(autoCommit, otherPool)).isTrue();
         }
         db.execute("DROP TABLE polylock_fence");
         Handle transaction = db.begin();

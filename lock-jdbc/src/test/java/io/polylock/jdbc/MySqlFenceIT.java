@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.MySqlServer;
 import java.sql.Connection;
-import java.sql.SQLException;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
@@ -25,12 +25,13 @@ class MySqlFenceIT {
     }
 
     @Test
-    void anotherDatabaseHasAnotherFence() throws SQLException {
+    void anotherDatabaseHasAnotherFence() throws Exception {
         SERVER.execute("CREATE DATABASE tenant");
-        try (Connection first = SERVER.connectAsAdmin();
-                Connection second = SERVER.connectAsAdmin()) {
-            second.setCatalog("tenant");
-            assertThat(Fence.isShared(first, second)).isFalse();
+        try (FenceFixture db = new FenceFixture(SERVER.url());
+                Connection other = SERVER.connectAsAdmin()) {
+            Claim claim = db.fence.claim(db.begin().getConnection(), FenceFixture.PATIENCE, List.of(db.lease("a")));
+            other.setCatalog("tenant");
+            assertThat(claim.covers(other)).isFalse();
         }
     }
 }

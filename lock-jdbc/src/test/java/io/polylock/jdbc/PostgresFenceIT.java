@@ -51,10 +51,28 @@ class PostgresFenceIT {
             db.execute("CREATE SCHEMA tenant");
             var tenant = db.pool(SERVER.url() + "&currentSchema=tenant");
             Fence.of(tenant).createTable();
-            try (Connection first = db.pool.getConnection();
-                    Connection second = tenant.getConnection()) {
-                assertThat(Fence.isShared(first, second)).isFalse();
+            Claim claim = db.fence.claim(db.begin().getConnection(), PATIENCE, List.of(db.lease("a")));
+            try (Connection other = tenant.getConnection()) {
+                assertThat(claim.covers(other)).isFalse();
             }
+        }
+    }
+
+    @Test
+    void aClaimEndsWithARollbackToAnEarlierSavepoint() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Handle outer = db.begin();
+            Connection inner = db.begin().getConnection();
+            Claim before = db.fence.claim(outer.getConnection(), PATIENCE, List.of(db.lease("a")));
+            outer.savepoint("first").savepoint("second");
+            Claim after = db.fence.claim(outer.getConnection(), PATIENCE, List.of(db.lease("b")));
+            outer.releaseSavepoint("second");
+            assertThat(after.covers(inner)).isTrue();
+
+            outer.rollbackToSavepoint("first");
+
+            assertThat(before.covers(inner)).isTrue();
+            assertThat(after.covers(inner)).isFalse();
         }
     }
 

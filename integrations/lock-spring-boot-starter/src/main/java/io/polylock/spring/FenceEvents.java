@@ -26,7 +26,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
             if (!open.isReadOnly()) {
                 database.prepare();
             }
-            open.fence(new FencedTransaction(database, open));
+            open.setFenced(new FencedTransaction(database, open));
         });
     }
 
@@ -67,14 +67,14 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
             try {
                 fenced.requireClaims();
             } finally {
-                fenced.completing();
+                fenced.completed();
             }
         });
     }
 
     @Override
     public void beforeRollback(TransactionExecution transaction) {
-        fenced(transaction).ifPresent(FencedTransaction::completing);
+        fenced(transaction).ifPresent(FencedTransaction::completed);
     }
 
     private static Optional<FencedTransaction> fenced(TransactionExecution transaction) {

@@ -4,11 +4,12 @@ package io.polylock.spring;
 import io.polylock.Lease;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.stream.Stream;
 
 /** A running blocking call with an exclusive lease. Says what the fence does not cover of it. */
@@ -23,7 +24,7 @@ final class FencedCall {
     private final LockedCall call;
     private final List<HeldLocks> locks;
     private final LockWait wait;
-    private final Set<FencedTransaction> joined = new HashSet<>();
+    private final Set<FencedTransaction> joined = Collections.newSetFromMap(new WeakHashMap<>());
     private boolean ranOutsideTransaction;
     private boolean hasReadWithoutRows;
     private boolean hasClaimed;
@@ -40,7 +41,7 @@ final class FencedCall {
         return () -> OF_THREAD.get().pop().end();
     }
 
-    /** Returns those of the running calls, and of the calls whose transaction is running its callbacks. */
+    /** Returns the exclusive leases of the running calls, and of earlier calls whose transaction is running its callbacks. */
     static List<Lease> leasesOfThread() {
         Stream<HeldLocks> ofCalls = OF_THREAD.get().stream().flatMap(each -> each.locks.stream());
         return exclusiveLeases(Stream.concat(ofCalls, OpenTransaction.locksOfCallbacks()));
@@ -78,18 +79,19 @@ final class FencedCall {
         List<FencedTransaction> writable = FencedTransaction.writable();
         join(writable);
         ranOutsideTransaction = writable.isEmpty();
+        hasReadWithoutRows |= !writable.isEmpty() && writable.stream().allMatch(FencedTransaction::isReadOnly);
         if (SpringTransactions.jdbcConnections()
                 .filter(FencedTransaction::lacksAutoCommit)
                 .anyMatch(connection -> writable.stream().noneMatch(each -> each.uses(connection)))) {
             call.warnOfMissingFence(
-                    "it has a connection whose transaction no transaction manager has reported",
+                    "it can write in a transaction whose begin the starter has not seen",
                     "declare each transaction manager as a bean, and write only in their transactions");
         }
     }
 
     /**
-     * Claims in the transactions of the caller before the method begins a transaction or sets a savepoint. They end later, may use the same
-     * database, and would lose a claim with a rollback to the savepoint.
+     * Lets the transactions of the caller claim before the method begins a transaction or sets a savepoint. The outer transaction must hold
+     * a row that two of them need, because it ends later. A rollback to the savepoint would undo a later claim.
      */
     static void beforeBegin() {
         innermost().ifPresent(fenced -> fenced.join(FencedTransaction.writable()));
@@ -104,7 +106,7 @@ final class FencedCall {
         }
     }
 
-    /** Another holder can commit between this transaction and the one that writes. */
+    /** Records a read-only transaction, after which another holder can commit before the call claims its rows. */
     static void readWithoutRows() {
         OF_THREAD.get().forEach(fenced -> fenced.hasReadWithoutRows = true);
     }

@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.Fence;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
 import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
 
 /** The fence in the data source of a transaction manager. Thread-safe. */
 final class FencedDatabase {
+
+    private static final Log LOG = LogFactory.getLog(Locked.class);
 
     private final DataSource dataSource;
     private final Fence fence;
@@ -29,6 +37,29 @@ final class FencedDatabase {
         return fence;
     }
 
+    /** Changes the rows in a transaction of its own, so that the fence refuses the snapshots from before. */
+    void claimAndCommit(List<Lease> leases) {
+        if (leases.isEmpty()) {
+            return;
+        }
+        try (Connection connection = dataSource.getConnection()) {
+            boolean autoCommit = connection.getAutoCommit();
+            connection.setAutoCommit(false);
+            try {
+                fence.claimFirst(connection, Duration.ZERO, leases);
+                connection.commit();
+            } finally {
+                connection.rollback();
+                connection.setAutoCommit(autoCommit);
+            }
+        } catch (SQLException | RuntimeException e) {
+            LOG.warn(
+                    "The fence may have no record of a REQUIRES_NEW transaction, so a stale snapshot can pass once: acquire the lock '"
+                            + leases.get(0).lockName() + "' before a transaction begins",
+                    e);
+        }
+    }
+
     /** Creates the table if the application wants that, until the database has answered once. */
     void prepare() {
         try {
@@ -38,7 +69,7 @@ final class FencedDatabase {
             isPrepared = true;
         } catch (LockBackendException e) {
             isPrepared = e.outcome() == LockBackendException.Outcome.REFUSED;
-            LogFactory.getLog(Locked.class).warn("Polylock has not created the table of the fence: " + e.getMessage());
+            LOG.warn("Polylock has not created the table of the fence: " + e.getMessage());
         }
     }
 }

@@ -2,6 +2,9 @@
 package io.polylock.spring;
 
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,14 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import org.apache.commons.logging.LogFactory;
+import java.util.function.Predicate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * A JDBC or JPA transaction, and the rows of the fence that it holds. If an outer transaction of the thread holds a row, an inner one
- * would wait for it in vain. It borrows the claim instead: the outer one claims again, at the begin and at the commit of the inner one.
+ * would wait for it in vain. It borrows the claim instead, and checks before its commit that the outer one still has it.
  */
 final class FencedTransaction {
 
@@ -31,12 +34,14 @@ final class FencedTransaction {
     private final boolean continuesSnapshot =
             SpringTransactions.jpaConnections().anyMatch(FencedTransaction::lacksAutoCommit);
 
-    /** A rollback to a savepoint may undo the later claims, so each call repeats those. */
+    /** No rollback to a savepoint can undo the claims of these leases. Each call repeats the other ones. */
     private final Set<Lease> claimedAtBegin = new HashSet<>();
 
-    private final Set<String> rows = new HashSet<>();
-    private final Map<FencedTransaction, Set<Lease>> borrowed = new HashMap<>();
+    private final Map<String, List<Claim>> claimsByName = new HashMap<>();
+    private final Map<Claim, Lease> borrowed = new HashMap<>();
     private final Map<String, Lease> lent = new HashMap<>();
+    private boolean hasLentLaterClaim;
+    private boolean hasCompleted;
     private Optional<RuntimeException> refusal = Optional.empty();
 
     /** Empty before the begin, and if the dialect of JPA does not show its connection. */
@@ -50,22 +55,21 @@ final class FencedTransaction {
 
     /** Returns the transactions in which code on this thread can write, the outermost first. */
     static List<FencedTransaction> writable() {
-        return among(OpenTransaction.writable());
-    }
-
-    /** Leaves out a finished transaction of JPA, whose connection has auto-commit again. */
-    private static List<FencedTransaction> among(List<OpenTransaction> transactions) {
-        return transactions.stream()
-                .flatMap(each -> each.fenced().stream())
-                .filter(each ->
-                        each.holder.isPresent() && (each.open.isReadOnly() || lacksAutoCommit(each.connection())))
-                .toList();
+        return withConnection(OpenTransaction.writable());
     }
 
     /** Includes the suspended ones. */
     private List<FencedTransaction> outer() {
-        return among(
+        return withConnection(
                 OpenTransaction.all().stream().takeWhile(each -> each != open).toList());
+    }
+
+    /** Leaves out a finished transaction of JPA, whose connection has auto-commit again. */
+    private static List<FencedTransaction> withConnection(List<OpenTransaction> transactions) {
+        return transactions.stream()
+                .flatMap(each -> each.fenced().stream())
+                .filter(each -> each.holder.isPresent() && (each.isReadOnly() || lacksAutoCommit(each.connection())))
+                .toList();
     }
 
     void begin() {
@@ -75,11 +79,11 @@ final class FencedTransaction {
         if (leases.isEmpty() || holder.isEmpty()) {
             return;
         }
-        if (!open.isReadOnly()) {
+        if (!isReadOnly()) {
             FencedCall.beforeClaim();
             claim(leases, continuesSnapshot ? database.fence()::claim : database.fence()::claimFirst);
             claimedAtBegin.addAll(leases);
-        } else if (outer().stream().allMatch(each -> each.rows.isEmpty())) {
+        } else if (outer().stream().allMatch(each -> each.claimsByName.isEmpty())) {
             FencedCall.readWithoutRows();
         }
     }
@@ -88,7 +92,7 @@ final class FencedTransaction {
     void join(LockedCall call, List<Lease> leases) {
         List<Lease> missing =
                 leases.stream().filter(lease -> !claimedAtBegin.contains(lease)).toList();
-        if (missing.isEmpty() || open.isReadOnly()) {
+        if (missing.isEmpty() || isReadOnly()) {
             return;
         }
         try {
@@ -97,8 +101,10 @@ final class FencedTransaction {
             refusal = Optional.of(e);
             throw e;
         }
-        if (missing.stream().anyMatch(lease -> !rows.contains(lease.lockName()))
-                && isSupported()
+        // A suspended transaction has held its rows since before this one began.
+        if (writable().stream()
+                        .anyMatch(each -> each != this
+                                && missing.stream().anyMatch(lease -> each.lent.containsKey(lease.lockName())))
                 && Snapshots.isKeptBy(connection())) {
             call.reportStaleData(
                     "its caller has two transactions in one database, and the fence checks the snapshot of the outer one only",
@@ -106,60 +112,45 @@ final class FencedTransaction {
         }
     }
 
-    private interface Claim {
-        void make(Connection connection, Duration wait, List<Lease> leases);
+    private interface ClaimMethod {
+        Claim make(Connection connection, Duration wait, List<Lease> leases);
     }
 
-    private void claim(List<Lease> leases, Claim claim) {
-        if (!isSupported()) {
+    private void claim(List<Lease> leases, ClaimMethod method) {
+        if (!canClaim()) {
             FencedCall.warn(
                     "its database is not PostgreSQL, MySQL or MariaDB",
                     "compare the fencing token in each write there");
             return;
         }
-        List<Lease> own = withoutBorrowed(leases);
-        claim.make(connection(), FencedCall.remainingWait(), own);
-        own.forEach(lease -> rows.add(lease.lockName()));
+        List<Lease> own = new ArrayList<>(leases);
+        Map<Claim, Boolean> answers = new HashMap<>();
+        Predicate<Claim> covers = claim -> answers.computeIfAbsent(claim, first -> claim.covers(connection()));
+        outer().forEach(lender -> own.removeIf(lease -> tryToBorrow(lender, lease, covers)));
+        Claim claim = method.make(connection(), FencedCall.remainingWait(), own);
+        own.forEach(lease -> claimsByName
+                .computeIfAbsent(lease.lockName(), first -> new ArrayList<>())
+                .add(claim));
+    }
+
+    private boolean tryToBorrow(FencedTransaction lender, Lease lease, Predicate<Claim> covers) {
+        Optional<Claim> found = lender.claimsByName.getOrDefault(lease.lockName(), List.of()).stream()
+                .filter(covers)
+                .findFirst();
+        found.ifPresent(claim -> {
+            borrowed.put(claim, lease);
+            lender.lent.put(lease.lockName(), lease);
+            lender.hasLentLaterClaim |= !lender.claimedAtBegin.contains(lease);
+        });
+        return found.isPresent();
     }
 
     boolean canClaim() {
-        return !open.isReadOnly() && isSupported();
-    }
-
-    private boolean isSupported() {
         try {
-            return Fence.supports(connection());
+            return !isReadOnly() && Fence.supports(connection());
         } catch (SQLException e) {
             return true; // The claim reports the failure.
         }
-    }
-
-    private List<Lease> withoutBorrowed(List<Lease> leases) {
-        List<Lease> own = new ArrayList<>(leases);
-        for (FencedTransaction outer : outer()) {
-            Set<Lease> held = own.stream()
-                    .filter(lease -> outer.rows.contains(lease.lockName()))
-                    .collect(Collectors.toSet());
-            if (!held.isEmpty() && outer.isAliveBeside(this)) {
-                outer.lend(held);
-                borrowed.computeIfAbsent(outer, first -> new HashSet<>()).addAll(held);
-                own.removeAll(held);
-            }
-        }
-        return own;
-    }
-
-    private boolean isAliveBeside(FencedTransaction inner) {
-        try {
-            return Fence.isShared(connection(), inner.connection());
-        } catch (SQLException e) {
-            return false; // PostgreSQL frees the rows of a transaction in which a statement has failed.
-        }
-    }
-
-    private void lend(Set<Lease> leases) {
-        database.fence().claimFirst(connection(), FencedCall.remainingWait(), leases);
-        leases.forEach(lease -> lent.put(lease.lockName(), lease));
     }
 
     /** Throws if a claim was refused, or if the database has ended a transaction that held a row for this one. */
@@ -167,35 +158,37 @@ final class FencedTransaction {
         if (refusal.isPresent()) {
             throw refusal.get();
         }
-        borrowed.forEach(FencedTransaction::lend);
+        borrowed.forEach((claim, lease) -> {
+            if (!claim.covers(connection())) {
+                // Spring would not roll back after a TransactionException.
+                throw new LockBackendException(
+                        Outcome.NOT_APPLIED,
+                        "the transaction is rolled back, because the database has ended that of its"
+                                + " caller, which held the row of lock '" + lease.lockName()
+                                + "' in polylock_fence; retry the call");
+            }
+        });
     }
 
-    /** The rows are free from now on. A callback that writes on the connection begins another transaction in the database. */
-    void completing() {
+    /** Has no effect the second time, because a callback may have claimed again. */
+    void completed() {
+        if (!hasCompleted) {
+            hasCompleted = true;
+            forgetClaims();
+        }
+    }
+
+    /** The rows are free now. A callback that writes on the connection begins another transaction in the database. */
+    void forgetClaims() {
         claimedAtBegin.clear();
-        rows.clear();
+        claimsByName.clear();
         borrowed.clear();
     }
 
-    /** The rollback has undone the claims under which inner transactions have committed, so that an old snapshot would pass. */
-    void rolledBack() {
-        List<Lease> leases = lent.values().stream().filter(Lease::isHeld).toList();
-        if (leases.isEmpty()) {
-            return;
-        }
-        try (Connection connection = database.dataSource().getConnection()) {
-            boolean autoCommit = connection.getAutoCommit();
-            connection.setAutoCommit(false);
-            try {
-                database.fence().claimFirst(connection, Duration.ZERO, leases);
-                connection.commit();
-            } finally {
-                connection.rollback();
-                connection.setAutoCommit(autoCommit);
-            }
-        } catch (SQLException | RuntimeException e) {
-            LogFactory.getLog(Locked.class)
-                    .warn("The fence has not recorded a REQUIRES_NEW transaction whose caller rolled back", e);
+    /** Repeats the claims under which inner transactions have committed, if a rollback may have undone them. */
+    void ended(int status) {
+        if (status != TransactionSynchronization.STATUS_COMMITTED || hasLentLaterClaim) {
+            database.claimAndCommit(lent.values().stream().filter(Lease::isHeld).toList());
         }
     }
 
@@ -205,6 +198,10 @@ final class FencedTransaction {
         } catch (SQLException e) {
             return false; // Nothing can write on this connection.
         }
+    }
+
+    boolean isReadOnly() {
+        return open.isReadOnly();
     }
 
     boolean uses(Connection connection) {

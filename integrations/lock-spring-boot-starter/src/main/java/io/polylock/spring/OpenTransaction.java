@@ -112,8 +112,8 @@ final class OpenTransaction {
         return this;
     }
 
-    void fence(FencedTransaction claims) {
-        fenced = Optional.of(claims);
+    void setFenced(FencedTransaction transaction) {
+        fenced = Optional.of(transaction);
     }
 
     Optional<FencedTransaction> fenced() {
@@ -173,7 +173,11 @@ final class OpenTransaction {
     }
 
     void commitLateWrites() {
-        ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources));
+        ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources, this::forgetClaims));
+    }
+
+    private void forgetClaims() {
+        fenced.ifPresent(each -> each.forgetClaims());
     }
 
     private Optional<Object> ofManager() {
@@ -211,11 +215,11 @@ final class OpenTransaction {
         }
         if (status != TransactionSynchronization.STATUS_COMMITTED) {
             used.forEach(locks -> locks.attempts().notCommitted());
-            fenced.ifPresent(claims -> claims.rolledBack()); // A method reference would need lock-jdbc.
         }
         if (!releases.isEmpty()) {
             commitLateWrites();
         }
+        fenced.ifPresent(each -> each.ended(status)); // Method references to that class would need lock-jdbc.
         for (Runnable release : releases) {
             try {
                 release.run();
@@ -280,6 +284,8 @@ final class OpenTransaction {
 
         @Override
         public void afterCompletion(int status) {
+            fenced.ifPresent(each ->
+                    each.completed()); // Spring calls no listener before the rollback that follows a failed callback.
             if (pendingCallbacks.decrementAndGet() == 0) {
                 end(status);
             }

@@ -6,6 +6,8 @@ import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_READ_COMMITTED;
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
@@ -25,6 +27,7 @@ import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -82,12 +85,14 @@ class FenceTest {
                 shop.anInnerTransactionRollsBackIfItsCallerHasLostTheRow();
                 shop.sharedLeasesAndReadOnlyTransactionsClaimNothing();
                 shop.callbacksClaimAgain();
+                shop.anInnerTransactionSendsNothingOnTheConnectionOfItsCaller();
                 assertThat(shop.log.messages()).isEmpty();
                 shop.whatIsNotCoveredIsSaid();
             }
         }
         try (Shop shop = new Shop(url, "auto-commit=false")) {
             shop.aRollbackToASavepointLeavesNoCallWithoutItsRow();
+            shop.aFailureAfterASavepointKeepsTheRowOfTheCaller();
             shop.theCommitOfAnInnerTransactionOutlastsARollback();
         }
         try (Shop shop = new Shop(url, "auto-commit=false", "jpa=true")) {
@@ -234,7 +239,11 @@ class FenceTest {
                 methods.required(this::increment);
                 assertRowIsLocked(); // The caller may have written under the lock too.
             });
-            assertThat(count()).isEqualTo(before + 3);
+            transaction("first", () -> {
+                methods.required(this::assertRowIsLocked);
+                requiresNew(() -> methods.required(this::increment));
+            });
+            assertThat(count()).isEqualTo(before + 4);
         }
 
         void theCommitOfAnInnerTransactionOutlastsARollback() {
@@ -252,22 +261,31 @@ class FenceTest {
                     }));
         }
 
+        /** The failed rollback of the caller would hide an assertion error of its work, so the work only records. */
         void anInnerTransactionRollsBackIfItsCallerHasLostTheRow() {
             long before = count();
-            boolean isPostgres = url.startsWith("jdbc:postgresql");
+            List<Optional<Throwable>> failures = new ArrayList<>();
             assertThatRuntimeException()
                     .isThrownBy(() -> methods.required(() -> {
-                        Long session = sql.queryForObject(
-                                isPostgres ? "SELECT pg_backend_pid()" : "SELECT CONNECTION_ID()", Long.class);
-                        assertThatExceptionOfType(LockBackendException.class)
-                                .isThrownBy(() -> requiresNew(() -> {
-                                    increment();
-                                    outside.execute((isPostgres ? "SELECT pg_terminate_backend(%d, 30000)" : "KILL %d")
-                                            .formatted(session));
-                                }));
-                        assertThat(count()).isEqualTo(before);
-                        requiresNew(this::assertRowIsLocked); // The next one claims by itself.
+                        Runnable endOfCaller = endOfSession();
+                        failures.add(Optional.ofNullable(catchThrowable(() -> requiresNew(() -> {
+                            increment();
+                            endOfCaller.run();
+                        }))));
+                        failures.add(Optional.ofNullable(catchThrowable(() -> requiresNew(this::assertRowIsLocked))));
                     }));
+            assertThat(failures.get(0)).containsInstanceOf(LockBackendException.class);
+            assertThat(failures.get(1))
+                    .as("a later transaction claims by itself")
+                    .isEmpty();
+            assertThat(count()).isEqualTo(before);
+        }
+
+        private Runnable endOfSession() {
+            boolean isPostgres = url.startsWith("jdbc:postgresql");
+            Long id = sql.queryForObject(isPostgres ? "SELECT pg_backend_pid()" : "SELECT CONNECTION_ID()", Long.class);
+            return () ->
+                    outside.execute((isPostgres ? "SELECT pg_terminate_backend(%d, 30000)" : "KILL %d").formatted(id));
         }
 
         void sharedLeasesAndReadOnlyTransactionsClaimNothing() {
@@ -291,19 +309,67 @@ class FenceTest {
                     });
             methods.required(register);
             transaction("first", () -> methods.required(register));
-            assertThat(callbacks).hasValue(2);
+            assertThatExceptionOfType(ArithmeticException.class)
+                    .isThrownBy(() -> methods.required(() ->
+                            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                                @Override
+                                public void beforeCommit(boolean readOnly) {
+                                    throw new ArithmeticException();
+                                }
+
+                                @Override
+                                public void afterCompletion(int status) {
+                                    requiresNew(Shop.this::assertRowIsLocked);
+                                    callbacks.incrementAndGet();
+                                }
+                            })));
+            assertThat(callbacks).hasValue(3);
+        }
+
+        /** Connector/J refuses other statements while it streams a result. */
+        void anInnerTransactionSendsNothingOnTheConnectionOfItsCaller() {
+            long before = count();
+            JdbcTemplate streaming = new JdbcTemplate(context.getBean(HikariDataSource.class));
+            streaming.setFetchSize(url.startsWith("jdbc:mysql") ? Integer.MIN_VALUE : 1);
+            methods.required(() -> streaming.query("SELECT 1 UNION SELECT 2", row -> {
+                requiresNew(this::increment);
+            }));
+            assertThat(count()).isEqualTo(before + 2);
+        }
+
+        void aFailureAfterASavepointKeepsTheRowOfTheCaller() {
+            long before = count();
+            methods.required(() -> nestedWithRollback(() -> {
+                assertThatExceptionOfType(DataAccessException.class).isThrownBy(() -> sql.execute("SELECT missing"));
+                requiresNew(this::increment);
+            }));
+            assertThat(count()).isEqualTo(before + 1);
+
+            assertRefused(
+                    STALE_SNAPSHOT,
+                    () -> repeatableRead(() -> {
+                        read();
+                        onOtherThread(() -> transaction(
+                                "first",
+                                () -> nestedWithRollback(() -> methods.required(() -> requiresNew(this::increment)))));
+                        methods.required(FenceTest::noWork);
+                    }));
+        }
+
+        private void nestedWithRollback(Runnable work) {
+            TransactionTemplate nested = template("first");
+            nested.setPropagationBehavior(PROPAGATION_NESTED);
+            nested.executeWithoutResult(status -> {
+                work.run();
+                status.setRollbackOnly();
+            });
         }
 
         void aRollbackToASavepointLeavesNoCallWithoutItsRow() {
             methods.required(this::increment);
             AtomicLong token = new AtomicLong();
             transaction("first", () -> {
-                TransactionTemplate nested = template("first");
-                nested.setPropagationBehavior(PROPAGATION_NESTED);
-                nested.executeWithoutResult(status -> {
-                    methods.required(this::increment);
-                    status.setRollbackOnly();
-                });
+                nestedWithRollback(() -> methods.required(this::increment));
                 methods.required(
                         () -> token.set(CurrentLease.get().fencingToken().orElseThrow()));
             });
@@ -335,12 +401,17 @@ class FenceTest {
                 readOnly.executeWithoutResult(status -> read());
                 transaction("first", this::increment);
             });
+            TransactionTemplate readingCaller = template("first");
+            readingCaller.setReadOnly(true);
+            readingCaller.setIsolationLevel(ISOLATION_READ_COMMITTED);
+            readingCaller.executeWithoutResult(status -> methods.required(() -> requiresNew(this::increment)));
             assertThat(methods.reactive().block()).isEqualTo("result");
             assertThat(log.messages())
                     .satisfiesExactly(
                             outside ->
                                     assertThat(outside).contains("without a JDBC or JPA transaction", "@Transactional"),
                             apart -> assertThat(apart).contains("reads in one transaction and writes in another"),
+                            joined -> assertThat(joined).contains("Methods.required", "reads in one transaction"),
                             reactive -> assertThat(reactive).contains("R2DBC"));
 
             outside.execute("DROP TABLE polylock_fence");

@@ -60,6 +60,7 @@ class ArchitectureTest {
             "io.polylock.redis.FencedWrites",
             "io.polylock.jdbc.FencedRows",
             "io.polylock.jdbc.Fence",
+            "io.polylock.jdbc.Claim",
             "io.polylock.jdbc.FencedTransactions",
             "io.polylock.jdbc.ClaimRefusedException");
 

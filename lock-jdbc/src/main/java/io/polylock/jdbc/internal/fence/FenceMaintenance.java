@@ -47,11 +47,11 @@ public final class FenceMaintenance {
     private static void createTable(Connection connection) throws SQLException {
         FenceTable table = FenceTable.of(connection);
         try {
-            if (!exists(table, connection)) {
+            if (!exists(connection)) {
                 timed(connection).update(table.schemaFile().statement(), List.of());
             }
         } catch (SQLException e) {
-            if (!exists(table, connection)) { // Another process may have created it.
+            if (!exists(connection)) { // Another process may have created it.
                 throw new LockBackendException(
                         Outcome.REFUSED,
                         "polylock_fence could not be created (SQLState " + e.getSQLState() + "); run io/polylock/jdbc/"
@@ -61,14 +61,11 @@ public final class FenceMaintenance {
         }
     }
 
-    private static boolean exists(FenceTable table, Connection connection) throws SQLException {
+    private static boolean exists(Connection connection) {
         try {
             timed(connection).update("SELECT 1 FROM polylock_fence WHERE 1 = 0", List.of());
             return true;
         } catch (SQLException e) {
-            if (table.failureOf(e) != FenceTable.Failure.MISSING_TABLE) {
-                throw e;
-            }
             return false;
         }
     }

@@ -8,7 +8,6 @@ import io.polylock.jdbc.internal.table.SchemaFile;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 
 /** The table {@code polylock_fence} in one database product. Statements lock the rows in the order of their lists. Immutable. */
 public interface FenceTable {
@@ -21,7 +20,18 @@ public interface FenceTable {
      *
      * @param keepSeconds the time for which the cleanup leaves the row
      */
-    record Claim(String name, long token, long keepSeconds) {}
+    record Row(String name, long token, long keepSeconds) {}
+
+    /** A row after a claim. */
+    record Stored(String name, long token, Holder holder) {}
+
+    /**
+     * The transaction that has locked a row.
+     *
+     * @param location equal on two connections only if they use the same table
+     * @param id of the transaction, or of its session
+     */
+    record Holder(String location, long id) {}
 
     /** The meaning of a failed statement. */
     enum Failure {
@@ -41,20 +51,20 @@ public interface FenceTable {
         return product == Product.POSTGRESQL ? new PostgresFenceTable() : new MySqlFenceTable();
     }
 
-    /** Locks the rows, raises their tokens, and returns the tokens that they have then. Creates missing rows. */
-    Map<String, Long> claim(TimedConnection connection, List<Claim> claims) throws SQLException;
+    /** Locks the rows and raises their tokens. Creates missing rows. */
+    List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException;
 
-    /** Returns false if the snapshot of the transaction lacks a claim of one of the rows, and {@link #claim} would not fail for that. */
-    boolean isSnapshotCurrent(TimedConnection connection, List<Claim> claims) throws SQLException;
+    /** Locks the rows and compares them with the snapshot of the transaction, unless {@link #claim} fails by itself on a stale one. */
+    boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) throws SQLException;
+
+    /** Returns whether the holder uses the table of this connection, and has not ended. */
+    boolean isOpen(TimedConnection connection, Holder holder) throws SQLException;
 
     /** Returns the next names whose time is over, without locking their rows. */
     List<String> idleAfter(TimedConnection connection, String name) throws SQLException;
 
     /** Deletes those of the rows that are still idle and not locked, in one statement that waits for no row. */
     void deleteIdle(TimedConnection connection, List<String> names) throws SQLException;
-
-    /** Returns a text that is equal on two connections only if they use the same table. */
-    String location(TimedConnection connection) throws SQLException;
 
     Failure failureOf(SQLException failure);
 

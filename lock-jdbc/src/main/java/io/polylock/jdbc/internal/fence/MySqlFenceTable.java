@@ -5,12 +5,11 @@ import static io.polylock.jdbc.internal.fence.TimedConnection.repeated;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.jdbc.internal.table.SchemaFile;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -25,7 +24,7 @@ final class MySqlFenceTable implements FenceTable {
             "token = GREATEST(token, VALUES(token)), keep_until = GREATEST(keep_until, VALUES(keep_until)), claims = claims + 1";
 
     private static final String READ_SNAPSHOT =
-            "SELECT name, token, claims FROM polylock_fence FORCE INDEX (PRIMARY) WHERE name IN (%s)";
+            "SELECT name, token, %s FROM polylock_fence FORCE INDEX (PRIMARY) WHERE name IN (%s)";
     private static final String READ_CURRENT = READ_SNAPSHOT + " FOR UPDATE";
 
     private static final String IDLE =
@@ -41,43 +40,56 @@ final class MySqlFenceTable implements FenceTable {
             ) AS idle STRAIGHT_JOIN polylock_fence AS fence FORCE INDEX (PRIMARY) ON fence.name = idle.name""";
 
     /** The end of a UUID is the hardware address of the server, or a number that is drawn at its start. */
-    private static final String LOCATION =
-            "SELECT CONCAT_WS(' ', @@hostname, @@port, RIGHT(UUID(), 12), HEX(DATABASE()))";
+    private static final String LOCATION = "CONCAT_WS(' ', @@hostname, @@port, RIGHT(UUID(), 12), HEX(DATABASE()))";
 
-    private record Row(String name, long token, long claims) {}
+    private static final String IS_OPEN =
+            "SELECT " + LOCATION + " FROM information_schema.PROCESSLIST WHERE ID = ? AND COMMAND <> 'Killed'";
 
     @Override
-    public Map<String, Long> claim(TimedConnection connection, List<Claim> claims) throws SQLException {
-        insertOrUpdate(connection, claims, RAISE);
-        return read(connection, claims, READ_CURRENT).stream().collect(Collectors.toMap(Row::name, Row::token));
+    public List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException {
+        insertOrUpdate(connection, rows, RAISE);
+        return connection.query(
+                READ_CURRENT.formatted(LOCATION + ", CONNECTION_ID()", repeated("?", rows)),
+                bytes(rows.stream().map(Row::name)),
+                row -> new Stored(nameOf(row), row.getLong(2), new Holder(row.getString(3), row.getLong(4))));
     }
 
     /** Locks the rows without changing them, because a transaction sees its own changes in place of its snapshot. */
     @Override
-    public boolean isSnapshotCurrent(TimedConnection connection, List<Claim> claims) throws SQLException {
-        insertOrUpdate(connection, claims, "token = token");
-        return read(connection, claims, READ_SNAPSHOT).equals(read(connection, claims, READ_CURRENT));
+    public boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) throws SQLException {
+        insertOrUpdate(connection, rows, "token = token");
+        return !versions(connection, rows, READ_SNAPSHOT).equals(versions(connection, rows, READ_CURRENT));
     }
 
-    private static void insertOrUpdate(TimedConnection connection, List<Claim> claims, String update)
-            throws SQLException {
+    @Override
+    public boolean isOpen(TimedConnection connection, Holder holder) throws SQLException {
+        return connection
+                .query(IS_OPEN, List.of(holder.id()), row -> row.getString(1))
+                .contains(holder.location());
+    }
+
+    private static void insertOrUpdate(TimedConnection connection, List<Row> rows, String update) throws SQLException {
         connection.update(
-                INSERT.formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", claims), update),
-                claims.stream()
-                        .flatMap(claim -> Stream.of(claim.name().getBytes(UTF_8), claim.token(), claim.keepSeconds()))
+                INSERT.formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", rows), update),
+                rows.stream()
+                        .flatMap(row -> Stream.of(row.name().getBytes(UTF_8), row.token(), row.keepSeconds()))
                         .toList());
     }
 
-    private static Set<Row> read(TimedConnection connection, List<Claim> claims, String query) throws SQLException {
+    private static Set<List<?>> versions(TimedConnection connection, List<Row> rows, String query) throws SQLException {
         return Set.copyOf(connection.query(
-                query.formatted(repeated("?", claims)),
-                bytes(claims.stream().map(Claim::name)),
-                row -> new Row(new String(row.getBytes(1), UTF_8), row.getLong(2), row.getLong(3))));
+                query.formatted("claims", repeated("?", rows)),
+                bytes(rows.stream().map(Row::name)),
+                row -> List.of(nameOf(row), row.getLong(2), row.getLong(3))));
+    }
+
+    private static String nameOf(ResultSet row) throws SQLException {
+        return new String(row.getBytes(1), UTF_8);
     }
 
     @Override
     public List<String> idleAfter(TimedConnection connection, String name) throws SQLException {
-        return connection.query(IDLE, bytes(Stream.of(name)), row -> new String(row.getBytes(1), UTF_8));
+        return connection.query(IDLE, bytes(Stream.of(name)), MySqlFenceTable::nameOf);
     }
 
     @Override
@@ -87,11 +99,6 @@ final class MySqlFenceTable implements FenceTable {
 
     private static List<byte[]> bytes(Stream<String> names) {
         return names.map(name -> name.getBytes(UTF_8)).toList();
-    }
-
-    @Override
-    public String location(TimedConnection connection) throws SQLException {
-        return connection.query(LOCATION, List.of(), row -> row.getString(1)).get(0);
     }
 
     @Override

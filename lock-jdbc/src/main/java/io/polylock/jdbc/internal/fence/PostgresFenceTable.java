@@ -6,19 +6,24 @@ import static io.polylock.jdbc.internal.fence.TimedConnection.repeated;
 import io.polylock.jdbc.internal.table.SchemaFile;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The fence on PostgreSQL. The server itself refuses to update a row that has changed after the snapshot of the transaction. */
 final class PostgresFenceTable implements FenceTable {
 
+    private static final String LOCATION =
+            "concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), to_regclass('polylock_fence')::oid)";
+
+    /** The last column is xmin in 64 bits. After a savepoint it names a subtransaction, which a rollback to that savepoint ends. */
     private static final String CLAIM =
             """
             INSERT INTO polylock_fence AS fence (name, token, keep_until) VALUES %s
             ON CONFLICT (name) DO UPDATE
             SET token = greatest(fence.token, excluded.token), keep_until = greatest(fence.keep_until, excluded.keep_until)
-            RETURNING name, token""";
+            RETURNING name, token, %s, txid_current() + ((xmin::text::bigint - txid_current()) & 4294967295)""";
+
+    private static final String IS_OPEN =
+            "SELECT CASE WHEN " + LOCATION + " = ? THEN (SELECT txid_status(?) = 'in progress') END";
 
     private static final String IDLE =
             "SELECT name FROM polylock_fence WHERE name > ? AND keep_until < now() ORDER BY name LIMIT " + BATCH;
@@ -32,25 +37,26 @@ final class PostgresFenceTable implements FenceTable {
                   AND age(xmin) > (SELECT max(age(backend_xmin)) FROM pg_stat_activity WHERE datname = current_database())
                 FOR UPDATE SKIP LOCKED))""";
 
-    private static final String LOCATION =
-            "SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), 'polylock_fence'::regclass::oid)";
-
     @Override
-    public Map<String, Long> claim(TimedConnection connection, List<Claim> claims) throws SQLException {
-        return connection
-                .query(
-                        CLAIM.formatted(repeated("(?, ?, clock_timestamp() + make_interval(secs => ?))", claims)),
-                        claims.stream()
-                                .flatMap(claim -> Stream.of(claim.name(), claim.token(), claim.keepSeconds()))
-                                .toList(),
-                        row -> Map.entry(row.getString(1), row.getLong(2)))
-                .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    public List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException {
+        return connection.query(
+                CLAIM.formatted(repeated("(?, ?, clock_timestamp() + make_interval(secs => ?))", rows), LOCATION),
+                rows.stream()
+                        .flatMap(row -> Stream.of(row.name(), row.token(), row.keepSeconds()))
+                        .toList(),
+                row -> new Stored(row.getString(1), row.getLong(2), new Holder(row.getString(3), row.getLong(4))));
     }
 
     @Override
-    public boolean isSnapshotCurrent(TimedConnection connection, List<Claim> claims) {
-        return true;
+    public boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) {
+        return false;
+    }
+
+    @Override
+    public boolean isOpen(TimedConnection connection, Holder holder) throws SQLException {
+        return connection
+                .query(IS_OPEN, List.of(holder.location(), holder.id()), row -> row.getBoolean(1))
+                .get(0);
     }
 
     @Override
@@ -61,11 +67,6 @@ final class PostgresFenceTable implements FenceTable {
     @Override
     public void deleteIdle(TimedConnection connection, List<String> names) throws SQLException {
         connection.update(DELETE.formatted(repeated("?", names)), names);
-    }
-
-    @Override
-    public String location(TimedConnection connection) throws SQLException {
-        return connection.query(LOCATION, List.of(), row -> row.getString(1)).get(0);
     }
 
     @Override

@@ -6,8 +6,10 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.jdbc.ClaimRefusedException.Reason;
+import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.fence.FenceTable;
-import io.polylock.jdbc.internal.fence.FenceTable.Claim;
+import io.polylock.jdbc.internal.fence.FenceTable.Holder;
+import io.polylock.jdbc.internal.fence.FenceTable.Row;
 import io.polylock.jdbc.internal.fence.TimedConnection;
 import io.polylock.spi.Deadline;
 import java.sql.Connection;
@@ -19,13 +21,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** The claims of one transaction, and the meaning of their answers. */
-final class Claims {
+/** The rows of the {@link Fence} that one transaction has claimed. Belongs to the thread of that transaction. */
+public final class Claim {
 
     /** A row outlasts its lease by this time. An older lease ends earlier, unless its TTL is that much longer. */
     private static final Duration RETENTION = Duration.ofHours(1);
 
     private static final Duration LONGEST_WAIT = Duration.ofDays(1);
+    private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
 
     /** Whether the transaction can have read anything. */
     enum Snapshot {
@@ -34,10 +37,10 @@ final class Claims {
     }
 
     private final List<Lease> leases;
-    private final List<Claim> claims;
     private final Duration wait;
+    private Optional<Holder> holder = Optional.empty();
 
-    Claims(Collection<Lease> leases, Duration wait) {
+    Claim(Collection<Lease> leases, Duration wait) {
         if (wait.isNegative()) {
             throw new IllegalArgumentException("the wait must not be negative but was " + wait);
         }
@@ -46,38 +49,57 @@ final class Claims {
                 .distinct()
                 .sorted(Comparator.comparing(Lease::lockName))
                 .toList();
-        this.claims = this.leases.stream().map(Claims::claimOf).toList();
         this.wait = Collections.min(List.of(wait, LONGEST_WAIT));
     }
 
-    private static Claim claimOf(Lease lease) {
-        long token = lease.fencingToken()
-                .orElseThrow(
-                        () -> new IllegalArgumentException(
-                                "lock '" + lease.lockName()
-                                        + "' has no fencing token for the fence; use a store with tokens, or a quorum without tokens=unfenced"));
-        return new Claim(
-                lease.lockName(), token, RETENTION.plus(lease.remaining()).toSeconds());
+    /**
+     * Returns whether the claiming transaction still holds its rows in the table that another connection uses. An inner transaction of the
+     * same thread must then not claim them, because it would wait for its own thread. Sends one query, on the other connection.
+     *
+     * <p>MySQL and MariaDB show only that the session is alive, so do not ask after the end of the claiming transaction.
+     *
+     * @throws LockBackendException if the query failed
+     */
+    public boolean covers(Connection other) {
+        try {
+            return holder.isPresent()
+                    && Product.of(other).isPresent()
+                    && FenceTable.of(other)
+                            .isOpen(new TimedConnection(other, Deadline.in(CHECK_TIME_LIMIT)), holder.get());
+        } catch (SQLException e) {
+            throw failed(e);
+        }
     }
 
     boolean isEmpty() {
-        return claims.isEmpty();
+        return leases.isEmpty();
     }
 
     /** Checks the leases before, and again with the rows, because they may end during the wait. */
     void make(Connection connection, Snapshot snapshot) {
+        List<Row> rows = leases.stream().map(Claim::rowOf).toList();
         requireHeld();
         try {
             requireTransaction(connection);
             FenceTable table = FenceTable.of(connection);
             TimedConnection timed = new TimedConnection(connection, Deadline.in(wait));
-            for (int from = 0; from < claims.size(); from += FenceTable.BATCH) {
-                make(table, timed, snapshot, claims.subList(from, Math.min(claims.size(), from + FenceTable.BATCH)));
+            for (int from = 0; from < rows.size(); from += FenceTable.BATCH) {
+                make(table, timed, snapshot, rows.subList(from, Math.min(rows.size(), from + FenceTable.BATCH)));
             }
         } catch (SQLException e) {
             throw failed(e);
         }
         requireHeld();
+    }
+
+    private static Row rowOf(Lease lease) {
+        long token = lease.fencingToken()
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                "lock '" + lease.lockName()
+                                        + "' has no fencing token for the fence; use a store with tokens, or a quorum without tokens=unfenced"));
+        return new Row(
+                lease.lockName(), token, RETENTION.plus(lease.remaining()).toSeconds());
     }
 
     static void requireTransaction(Connection connection) throws SQLException {
@@ -87,19 +109,19 @@ final class Claims {
         }
     }
 
-    private void make(FenceTable table, TimedConnection connection, Snapshot snapshot, List<Claim> batch) {
+    private void make(FenceTable table, TimedConnection connection, Snapshot snapshot, List<Row> batch) {
         try {
-            if (snapshot == Snapshot.POSSIBLE && !table.isSnapshotCurrent(connection, batch)) {
+            if (snapshot == Snapshot.POSSIBLE && table.findsStaleSnapshot(connection, batch)) {
                 throw staleSnapshot();
             }
-            var stored = table.claim(connection, batch);
-            for (Claim claim : batch) {
-                long token = stored.getOrDefault(claim.name(), 0L);
-                if (token != claim.token()) {
+            List<FenceTable.Stored> stored = table.claim(connection, batch);
+            for (Row row : batch) {
+                if (stored.stream().noneMatch(each -> each.name().equals(row.name()) && each.token() == row.token())) {
                     throw outdated(
-                            claim.name(), "has the token " + claim.token() + ", and a later one has claimed " + token);
+                            row.name(), "has the token " + row.token() + ", and a larger one has claimed its row");
                 }
             }
+            holder = Optional.of(stored.get(0).holder());
         } catch (SQLException e) {
             throw switch (table.failureOf(e)) {
                 case STALE_SNAPSHOT -> withCause(staleSnapshot(), e);
@@ -140,7 +162,7 @@ final class Claims {
 
     private LockTimeoutException busyRow() {
         return new LockTimeoutException(
-                claims.get(0).name(),
+                leases.get(0).lockName(),
                 wait,
                 Optional.empty(),
                 Optional.of("an open transaction that has claimed " + locks()
@@ -157,7 +179,7 @@ final class Claims {
     }
 
     private String locks() {
-        return "lock '" + claims.get(0).name() + "'" + (claims.size() > 1 ? " or another lock of the call" : "");
+        return "lock '" + leases.get(0).lockName() + "'" + (leases.size() > 1 ? " or another lock of the call" : "");
     }
 
     private static RuntimeException withCause(RuntimeException failure, SQLException cause) {
