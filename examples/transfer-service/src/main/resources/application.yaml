@@ -6,7 +6,12 @@ spring:
       mode: always
       schema-locations:
         - classpath:io/polylock/jdbc/polylock.sql
+        - classpath:io/polylock/jdbc/polylock-fence.sql
         - classpath:schema.sql
+
+polylock:
+  # A process that has lost its lock cannot overwrite the work of the next holder.
+  fence: true
 
 management:
   endpoints:

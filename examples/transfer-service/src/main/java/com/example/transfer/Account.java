@@ -5,7 +5,7 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
 
-/** An account with a balance in cents. It has no version column, so only the lock prevents lost updates. */
+/** An account with a balance in cents. It has no version column, so only the lock and its fence prevent lost updates. */
 @Entity
 @Table(name = "accounts")
 class Account {

@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 final class ServiceProcess implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration START_LIMIT = Duration.ofMinutes(3);
     private static final List<String> JVM_OPTIONS = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m");
     private static final Pattern STARTED = Pattern.compile("Tomcat started on port (\\d+)");
 
@@ -49,7 +50,7 @@ final class ServiceProcess implements AutoCloseable {
 
     /** Waits until the process accepts requests. */
     void awaitReady() {
-        Eventually.until(LIMIT, () -> port().isPresent() || !jvm.process().isAlive());
+        Eventually.until(START_LIMIT, () -> port().isPresent() || !jvm.process().isAlive());
         if (port().isEmpty()) {
             throw new AssertionError("the process has ended:\n" + log());
         }

@@ -193,10 +193,10 @@ class TransferServiceIT {
     @Test
     void withoutItsStoreTheServiceSaysWhatToDo() throws Exception {
         List<String> properties =
-                List.of("spring.datasource.url=" + database().url(), "polylock.url=redis://127.0.0.1:6379");
+                List.of("spring.datasource.url=" + database().url(), "polylock.url=mongodb://127.0.0.1/locks");
         try (ServiceProcess process = ServiceProcess.start(properties)) {
             assertThat(process.awaitEnd()).isEqualTo(1);
-            assertThat(process.log()).contains("Description:", "add io.polylock:lock-redis-simple", "Action:");
+            assertThat(process.log()).contains("Description:", "add io.polylock:lock-mongodb", "Action:");
         }
     }
 
