@@ -2,7 +2,7 @@
 package io.polylock;
 
 /**
- * The superclass of all lock failures at run time. Invalid arguments cause an {@link IllegalArgumentException} instead.
+ * The superclass of all failures of a lock manager at run time. Invalid arguments cause an {@link IllegalArgumentException} instead.
  */
 public abstract sealed class LockException extends RuntimeException
         permits LockTimeoutException, LeaseLostException, LockBackendException {

@@ -118,7 +118,9 @@ public final class Claim {
             for (Row row : batch) {
                 if (stored.stream().noneMatch(each -> each.name().equals(row.name()) && each.token() == row.token())) {
                     throw outdated(
-                            row.name(), "has the token " + row.token() + ", and a larger one has claimed its row");
+                            row.name(),
+                            "has the token " + row.token()
+                                    + ", and its row has a larger one (if new leases get this too, the clock of the store of the locks has gone back)");
                 }
             }
             holder = Optional.of(stored.get(0).holder());

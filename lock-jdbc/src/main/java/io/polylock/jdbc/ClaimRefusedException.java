@@ -3,7 +3,7 @@ package io.polylock.jdbc;
 
 /**
  * Thrown if the {@link Fence} refuses a transaction that could lose an update. The transaction must be rolled back. It can then be
- * repeated, with a new lease.
+ * repeated, with a new lease. It is no {@link io.polylock.LockException}, whose subclasses are fixed.
  */
 public final class ClaimRefusedException extends RuntimeException {
 

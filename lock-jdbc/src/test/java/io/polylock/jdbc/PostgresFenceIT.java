@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 class PostgresFenceIT {
 
@@ -80,7 +82,9 @@ class PostgresFenceIT {
     void theCleanupLeavesTheTransactionOfASingleConnectionAlone() throws Exception {
         try (FenceFixture db = new FenceFixture(SERVER.url());
                 Connection only = DriverManager.getConnection(SERVER.url())) {
-            FencedTransactions.of(Jdbi.create(only)).run(db.locks.lock("a"), PATIENCE, handle -> {
+            Jdbi jdbi = Jdbi.create(new TransactionAwareDataSourceProxy(
+                    new SingleConnectionDataSource(only, /* suppressClose= */ true)));
+            FencedTransactions.of(jdbi).run(db.locks.lock("a"), PATIENCE, handle -> {
                 FenceFixture.increment(handle);
                 FenceScenarios.awaitCleanup();
                 assertThat(db.number("SELECT count(*) FROM polylock_fence")).isZero();

@@ -31,6 +31,14 @@ final class EntityManagers {
         }
     }
 
+    /** Returns the session of a transaction that has just begun with these resources, if it has entities from before. */
+    static Optional<HibernateSession> withEarlierEntities(Set<Object> resources) {
+        return open(ofThread().filter(resources::contains))
+                .flatMap(entityManager -> hibernate(entityManager).stream())
+                .filter(HibernateSession::hasEntities)
+                .findAny();
+    }
+
     /**
      * Watches the entity managers that are in no transaction, and whose changes a later transaction would write. That of a scope such as
      * {@code SUPPORTS} is closed before.

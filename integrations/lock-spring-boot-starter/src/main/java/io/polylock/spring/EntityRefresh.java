@@ -57,15 +57,20 @@ final class EntityRefresh {
         hasWritten = entities.values().stream().map(LoadedEntity::entry).anyMatch(EntityHistory::isWritten);
     }
 
-    /** Throws {@link OptimisticLockingFailureException} if an entity is outdated and cannot be updated. */
-    void run() {
-        if (entities.isEmpty()) {
-            return;
-        }
-        if (session.isTransactionInProgress()) {
+    /** Reports a transaction in progress instead, because its snapshot may be older than the lock. */
+    void runOutsideTransaction() {
+        if (!entities.isEmpty() && session.isTransactionInProgress()) {
             call.reportStaleData(
                     "its entity manager has a transaction that Spring has not begun",
                     "begin it within the locked method");
+        } else {
+            run();
+        }
+    }
+
+    /** Throws {@link OptimisticLockingFailureException} if an entity is outdated and cannot be updated. */
+    void run() {
+        if (entities.isEmpty()) {
             return;
         }
         if (entities.size() > MANY_ENTITIES) {

@@ -18,7 +18,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
     public void beforeBegin(TransactionExecution transaction) {
         try {
             FencedCall.beforeBegin();
-        } catch (RuntimeException refusal) {
+        } catch (RuntimeException | Error refusal) {
             OpenTransaction.of(transaction).ifPresent(open -> open.end(TransactionSynchronization.STATUS_ROLLED_BACK));
             throw refusal;
         }
@@ -34,7 +34,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         try {
             fenced(transaction).ifPresent(FencedTransaction::begin); // empty after a failure
-        } catch (RuntimeException refusal) {
+        } catch (RuntimeException | Error refusal) {
             abort((DefaultTransactionStatus) transaction, refusal);
             throw refusal;
         }
@@ -44,7 +44,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
      * After an exception of a listener, Spring resumes the suspended transaction but does not end the new one. A rollback would resume it
      * too, so it gets a copy of the status that has suspended nothing.
      */
-    private void abort(DefaultTransactionStatus status, RuntimeException refusal) {
+    private void abort(DefaultTransactionStatus status, Throwable refusal) {
         try {
             manager.rollback(new DefaultTransactionStatus(
                     status.getTransactionName(),

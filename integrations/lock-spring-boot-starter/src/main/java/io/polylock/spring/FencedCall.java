@@ -84,8 +84,9 @@ final class FencedCall {
                 .filter(FencedTransaction::lacksAutoCommit)
                 .anyMatch(connection -> writable.stream().noneMatch(each -> each.uses(connection)))) {
             call.warnOfMissingFence(
-                    "it can write in a transaction whose begin the starter has not seen",
-                    "declare each transaction manager as a bean, and write only in their transactions");
+                    "it can write in a transaction that has finished, or whose begin the starter has not seen",
+                    "use REQUIRES_NEW if a transactional event listener calls it, and declare each transaction manager as a bean");
+            ranOutsideTransaction = false;
         }
     }
 
@@ -118,6 +119,18 @@ final class FencedCall {
                 fenced.call.warnOfMissingFence(
                         "it reads in one transaction and writes in another", "read and write in the same transaction");
             }
+        }
+    }
+
+    /** The last holder may have committed while the claim waited, after the starter had compared the entities of open-in-view. */
+    static void afterClaim(OpenTransaction transaction) {
+        if (SpringTransactions.HAS_JPA) {
+            innermost().ifPresent(fenced -> EntityManagers.withEarlierEntities(transaction.ownResources())
+                    .filter(session -> fenced.locks.stream()
+                                    .filter(HeldLocks::tryToMarkRefreshed)
+                                    .count()
+                            > 0)
+                    .ifPresent(session -> session.refreshInTransaction(fenced.call)));
         }
     }
 

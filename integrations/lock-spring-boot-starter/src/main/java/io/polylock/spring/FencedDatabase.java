@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Fence;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -67,8 +68,8 @@ final class FencedDatabase {
                 fence.createTable();
             }
             isPrepared = true;
-        } catch (LockBackendException e) {
-            isPrepared = e.outcome() == LockBackendException.Outcome.REFUSED;
+        } catch (RuntimeException e) { // A routing data source may have no target.
+            isPrepared = !(e instanceof LockBackendException failure && failure.outcome() == Outcome.UNKNOWN);
             LOG.warn("Polylock has not created the table of the fence: " + e.getMessage());
         }
     }

@@ -41,10 +41,9 @@ final class FencedTransaction {
     private final Map<Claim, Lease> borrowed = new HashMap<>();
     private final Map<String, Lease> lent = new HashMap<>();
     private boolean hasLentLaterClaim;
-    private boolean hasCompleted;
     private Optional<RuntimeException> refusal = Optional.empty();
 
-    /** Empty before the begin, and if the dialect of JPA does not show its connection. */
+    /** Empty before the begin, after the commit or rollback, and if the dialect of JPA does not show its connection. */
     private Optional<ConnectionHolder> holder = Optional.empty();
 
     /** Runs before the begin. */
@@ -64,11 +63,10 @@ final class FencedTransaction {
                 OpenTransaction.all().stream().takeWhile(each -> each != open).toList());
     }
 
-    /** Leaves out a finished transaction of JPA, whose connection has auto-commit again. */
     private static List<FencedTransaction> withConnection(List<OpenTransaction> transactions) {
         return transactions.stream()
                 .flatMap(each -> each.fenced().stream())
-                .filter(each -> each.holder.isPresent() && (each.isReadOnly() || lacksAutoCommit(each.connection())))
+                .filter(each -> each.holder.isPresent())
                 .toList();
     }
 
@@ -83,6 +81,9 @@ final class FencedTransaction {
             FencedCall.beforeClaim();
             claim(leases, continuesSnapshot ? database.fence()::claim : database.fence()::claimFirst);
             claimedAtBegin.addAll(leases);
+            if (canClaim()) {
+                FencedCall.afterClaim(open);
+            }
         } else if (outer().stream().allMatch(each -> each.claimsByName.isEmpty())) {
             FencedCall.readWithoutRows();
         }
@@ -170,19 +171,9 @@ final class FencedTransaction {
         });
     }
 
-    /** Has no effect the second time, because a callback may have claimed again. */
+    /** The rows are free now. Callbacks can still write on the connection, but the fence does not cover that. */
     void completed() {
-        if (!hasCompleted) {
-            hasCompleted = true;
-            forgetClaims();
-        }
-    }
-
-    /** The rows are free now. A callback that writes on the connection begins another transaction in the database. */
-    void forgetClaims() {
-        claimedAtBegin.clear();
-        claimsByName.clear();
-        borrowed.clear();
+        holder = Optional.empty();
     }
 
     /** Repeats the claims under which inner transactions have committed, if a rollback may have undone them. */

@@ -80,7 +80,11 @@ record HibernateSession(SessionImplementor session) {
         });
     }
 
-    void refresh(LockedCall call) {
+    void refreshInTransaction(LockedCall call) {
         new EntityRefresh(session, call).run();
+    }
+
+    void refresh(LockedCall call) {
+        new EntityRefresh(session, call).runOutsideTransaction();
     }
 }

@@ -173,11 +173,7 @@ final class OpenTransaction {
     }
 
     void commitLateWrites() {
-        ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources, this::forgetClaims));
-    }
-
-    private void forgetClaims() {
-        fenced.ifPresent(each -> each.forgetClaims());
+        ofManager().ifPresent(object -> SpringTransactions.commitLateWrites(object, ownResources));
     }
 
     private Optional<Object> ofManager() {

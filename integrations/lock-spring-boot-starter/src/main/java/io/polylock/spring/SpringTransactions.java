@@ -87,7 +87,7 @@ final class SpringTransactions implements Transactions {
      * Commits what callbacks have written on the connection of a finished transaction, if Spring is about to do that by turning auto-commit
      * on again. No callback follows that step, and only the transaction object of Spring knows whether it will come.
      */
-    static void commitLateWrites(Object transaction, Set<Object> resources, Runnable afterCommit) {
+    static void commitLateWrites(Object transaction, Set<Object> resources) {
         if (!HAS_JDBC) {
             return;
         }
@@ -97,7 +97,6 @@ final class SpringTransactions implements Transactions {
                 if (fields.isReadableProperty(RESTORES_AUTO_COMMIT)
                         && Objects.equals(fields.getPropertyValue(RESTORES_AUTO_COMMIT), true)) {
                     connection.commit();
-                    afterCommit.run();
                 }
             } catch (SQLException e) {
                 LogFactory.getLog(Locked.class).warn("The writes after the end of a transaction were not committed", e);

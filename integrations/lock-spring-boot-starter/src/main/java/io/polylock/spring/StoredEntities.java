@@ -5,6 +5,7 @@ import jakarta.persistence.EntityGraph;
 import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,33 +29,34 @@ import org.hibernate.type.EntityType;
  * Reads copies of entities on the connection of their session, with one query for each class or collection role. A stateless session
  * runs no callbacks, and leaves the application's objects and the second-level cache alone.
  */
-record StoredEntities(SessionImplementor session, SharedSessionContractImplementor reader, Connection connection) {
+record StoredEntities(SessionImplementor session, SharedSessionContractImplementor reader, Rollback rollback) {
 
     private static final int IDS_PER_QUERY = 500;
 
+    interface Rollback {
+        void run() throws SQLException;
+    }
+
     /**
-     * Runs the work in a database transaction of its own. PostgreSQL needs one for large objects, an earlier one may have an old
-     * snapshot, and an open one would keep Spring from setting the isolation of the next.
+     * Runs the work in the transaction of the session, or else in one of its own. PostgreSQL needs one for large objects, an earlier one may
+     * have an old snapshot, and an open one would keep Spring from setting the isolation of the next.
      */
     static void read(SessionImplementor session, Consumer<StoredEntities> work) {
         session.doWork(connection -> {
+            if (session.isTransactionInProgress()) {
+                Savepoint start = connection.setSavepoint();
+                read(session, connection, () -> connection.rollback(start), work);
+                connection.releaseSavepoint(start);
+                return;
+            }
             boolean autoCommit = connection.getAutoCommit();
             if (autoCommit) {
                 connection.setAutoCommit(false);
             } else {
                 connection.commit();
             }
-            try (StatelessSession reader = session.getFactory()
-                    .withStatelessOptions()
-                    .connection(connection)
-                    .tenantIdentifier(session.getTenantIdentifierValue())
-                    .openStatelessSession()) {
-                StoredEntities stored =
-                        new StoredEntities(session, (SharedSessionContractImplementor) reader, connection);
-                if (stored.reader.getCacheMode() != CacheMode.IGNORE) { // fixed in Hibernate 6
-                    stored.reader.setCacheMode(CacheMode.IGNORE);
-                }
-                work.accept(stored);
+            try {
+                read(session, connection, connection::rollback, work);
             } finally {
                 if (!connection.isClosed()) {
                     connection.rollback();
@@ -62,6 +64,21 @@ record StoredEntities(SessionImplementor session, SharedSessionContractImplement
                 }
             }
         });
+    }
+
+    private static void read(
+            SessionImplementor session, Connection connection, Rollback rollback, Consumer<StoredEntities> work) {
+        try (StatelessSession reader = session.getFactory()
+                .withStatelessOptions()
+                .connection(connection)
+                .tenantIdentifier(session.getTenantIdentifierValue())
+                .openStatelessSession()) {
+            StoredEntities stored = new StoredEntities(session, (SharedSessionContractImplementor) reader, rollback);
+            if (stored.reader.getCacheMode() != CacheMode.IGNORE) { // fixed in Hibernate 6
+                stored.reader.setCacheMode(CacheMode.IGNORE);
+            }
+            work.accept(stored);
+        }
     }
 
     /** Returns the filters that apply to the copies: those that every session enables. */
@@ -91,7 +108,7 @@ record StoredEntities(SessionImplementor session, SharedSessionContractImplement
             LogFactory.getLog(Locked.class)
                     .debug("Could not read the rows of " + persister.getEntityName(), unreadable);
             try {
-                connection.rollback(); // PostgreSQL refuses all further statements of the transaction.
+                rollback.run(); // PostgreSQL refuses all further statements of the transaction.
             } catch (SQLException e) {
                 throw session.getJdbcServices().getSqlExceptionHelper().convert(e, "could not roll back");
             }

@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
@@ -45,8 +46,12 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -95,6 +100,9 @@ class FenceTest {
             shop.aFailureAfterASavepointKeepsTheRowOfTheCaller();
             shop.theCommitOfAnInnerTransactionOutlastsARollback();
         }
+        try (Shop shop = new Shop(url, "jpa=true")) {
+            shop.theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited();
+        }
         try (Shop shop = new Shop(url, "auto-commit=false", "jpa=true")) {
             shop.theSnapshotOfOpenInViewLosesNoUpdate();
         }
@@ -113,6 +121,22 @@ class FenceTest {
                                     .contains("Methods.required", "is not PostgreSQL, MySQL or MariaDB"),
                             snapshot -> assertThat(snapshot).contains("keeps the snapshot", "polylock.fence=true"));
         }
+    }
+
+    @Test
+    void aRoutingDataSourceWithoutATargetLetsTheApplicationStart() {
+        DataSource routing = new DriverManagerDataSource() {
+            @Override
+            public Connection getConnection() {
+                throw new IllegalStateException("no tenant");
+            }
+        };
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
+                .withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(routing))
+                .withPropertyValues(
+                        "polylock.url=memory:FenceTest", "polylock.fence=true", "polylock.create-table=true")
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
@@ -377,6 +401,29 @@ class FenceTest {
                     .isEqualTo(token.get());
         }
 
+        /** The listener commits as the last holder, between the acquisition of the lock and the claim. */
+        void theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited() {
+            methods.required(() -> {});
+            context.getBean("first", JpaTransactionManager.class).addListener(new TransactionExecutionListener() {
+                @Override
+                public void beforeBegin(TransactionExecution transaction) {
+                    outside.update("UPDATE tally SET n = n + 10");
+                }
+            });
+            EntityManagerFactory entities = context.getBean(EntityManagerFactory.class);
+            try (EntityManager ofRequest = entities.createEntityManager()) {
+                TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+                FencedShop.Tally tally = ofRequest.find(FencedShop.Tally.class, 1L);
+                methods.required(() -> {
+                    tally.n++;
+                    assertRowIsLocked();
+                });
+            } finally {
+                TransactionSynchronizationManager.unbindResource(entities);
+            }
+            assertThat(count()).isEqualTo(11);
+        }
+
         /** MySQL refuses the call. PostgreSQL has no snapshot by default. */
         void theSnapshotOfOpenInViewLosesNoUpdate() {
             EntityManagerFactory entities = context.getBean(EntityManagerFactory.class);
@@ -405,13 +452,23 @@ class FenceTest {
             readingCaller.setReadOnly(true);
             readingCaller.setIsolationLevel(ISOLATION_READ_COMMITTED);
             readingCaller.executeWithoutResult(status -> methods.required(() -> requiresNew(this::increment)));
+            transaction(
+                    "second",
+                    () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                        @Override
+                        public void afterCommit() {
+                            methods.plain(() -> {});
+                        }
+                    }));
             assertThat(methods.reactive().block()).isEqualTo("result");
             assertThat(log.messages())
+                    .filteredOn(message -> message.contains("is not covered"))
                     .satisfiesExactly(
                             outside ->
                                     assertThat(outside).contains("without a JDBC or JPA transaction", "@Transactional"),
                             apart -> assertThat(apart).contains("reads in one transaction and writes in another"),
                             joined -> assertThat(joined).contains("Methods.required", "reads in one transaction"),
+                            listener -> assertThat(listener).contains("has finished", "REQUIRES_NEW"),
                             reactive -> assertThat(reactive).contains("R2DBC"));
 
             outside.execute("DROP TABLE polylock_fence");

@@ -10,7 +10,10 @@ import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Creates the fence table and deletes its idle rows, on a connection of its own in auto-commit mode. Thread-safe. */
@@ -18,6 +21,9 @@ public final class FenceMaintenance {
 
     private static final Duration PERIOD = Duration.ofMinutes(15);
     private static final Duration TIME_LIMIT = Duration.ofSeconds(30);
+
+    /** Not empty, because a mode of MariaDB reads that as NULL. */
+    private static final String BEFORE_ALL_NAMES = "\t";
 
     private final Connections connections;
     private final AtomicLong nextCleanupNanos = new AtomicLong(System.nanoTime());
@@ -75,46 +81,69 @@ public final class FenceMaintenance {
         long now = System.nanoTime();
         long next = nextCleanupNanos.get();
         if (next - now <= 0 && nextCleanupNanos.compareAndSet(next, now + PERIOD.toNanos())) {
-            DaemonThreads.create("polylock-fence-cleanup", () -> cleanUp(ofClaim))
-                    .start();
+            Connection inUse = withoutProxy(ofClaim);
+            DaemonThreads.create("polylock-fence-cleanup", () -> cleanUp(inUse)).start();
         }
     }
 
-    @SuppressWarnings(
-            "ReferenceEquality") // A source with a single connection returns the one whose transaction is open.
-    private void cleanUp(Connection ofClaim) {
+    /** Returns the connection after each batch, because the application may need it. */
+    private void cleanUp(Connection inUse) {
+        Deque<String> next = new ArrayDeque<>(List.of(BEFORE_ALL_NAMES));
         try {
-            connections.use(connection -> {
-                if (connection != ofClaim) {
-                    withAutoCommit(connection, FenceMaintenance::deleteIdleRows);
-                }
-            });
+            while (!next.isEmpty()) {
+                String after = next.pop();
+                connections.use(connection -> {
+                    // A source with a single connection returns the one whose transaction is open.
+                    if (connection.getAutoCommit() || !withoutProxy(connection).equals(inUse)) {
+                        withAutoCommit(
+                                connection, own -> deleteBatch(own, after).ifPresent(next::push));
+                    }
+                });
+            }
         } catch (SQLException | RuntimeException e) {
             SafeLog.log(Level.DEBUG, "the cleanup of polylock_fence got no connection", e); // as at the shutdown
         }
     }
 
-    private static void deleteIdleRows(Connection connection) {
+    /** Returns the name after which the next batch begins. */
+    private static Optional<String> deleteBatch(Connection connection, String after) throws SQLException {
+        FenceTable table = FenceTable.of(connection);
+        List<String> idle = List.of();
         try {
-            FenceTable table = FenceTable.of(connection);
-            List<String> idle = table.idleAfter(timed(connection), "");
-            while (!idle.isEmpty()) {
+            idle = table.idleAfter(timed(connection), after);
+            if (!idle.isEmpty()) {
                 table.deleteIdle(timed(connection), idle);
-                idle = table.idleAfter(timed(connection), idle.get(idle.size() - 1));
             }
         } catch (SQLException e) {
-            SafeLog.logFailure(Level.WARNING, () -> "the cleanup of polylock_fence failed, and is repeated later", e);
+            // With REPEATABLE READ as the default of the pool, a concurrent claim makes one batch fail.
+            if (table.failureOf(e) != FenceTable.Failure.STALE_SNAPSHOT) {
+                SafeLog.logFailure(
+                        Level.WARNING, () -> "the cleanup of polylock_fence failed, and is repeated later", e);
+                return Optional.empty();
+            }
+        }
+        return idle.stream().skip(FenceTable.BATCH - 1).findFirst();
+    }
+
+    private static Connection withoutProxy(Connection connection) {
+        try {
+            return connection.getMetaData().getConnection();
+        } catch (SQLException closed) {
+            return connection;
         }
     }
 
     /** No row stays locked between two statements, even if the process is paused. */
     private static void withAutoCommit(Connection connection, Task task) throws SQLException {
-        boolean before = connection.getAutoCommit();
+        if (connection.getAutoCommit()) {
+            task.run(connection);
+            return;
+        }
         connection.setAutoCommit(true);
         try {
             task.run(connection);
         } finally {
-            connection.setAutoCommit(before);
+            connection.setAutoCommit(false);
         }
     }
 
