@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
+import java.util.function.Supplier;
 
 /** Three processes transfer money under load while each {@link Fault} happens. The two runs differ only in {@code polylock.fence}. */
-abstract class FenceProof {
+record FenceProof(String name, Supplier<BankDatabase> databases) {
 
     private record Run(Map<Fault, Overlap.Result> faults, long lostInLoad, long surplus) {
 
@@ -25,16 +25,12 @@ abstract class FenceProof {
         }
     }
 
-    abstract BankDatabase startDatabase();
-
-    @Test
     void withoutTheFenceEachFaultLosesAnUpdate() throws Exception {
         Run run = run("polylock.fence=false");
         assertThat(run.faults())
                 .allSatisfy((fault, result) -> assertThat(result.lostUpdates()).isEqualTo(1));
     }
 
-    @Test
     void withTheFenceTheBalancesAddUp() throws Exception {
         Run run = run("polylock.fence=true");
         assertThat(run.lostUpdates()).isZero();
@@ -45,7 +41,7 @@ abstract class FenceProof {
     }
 
     private Run run(String fence) throws InterruptedException {
-        try (BankDatabase database = startDatabase();
+        try (BankDatabase database = databases.get();
                 RedisLocks locks = new RedisLocks();
                 Services services = new Services()) {
             database.createTables();
@@ -57,7 +53,7 @@ abstract class FenceProof {
                     "polylock.create-table=true",
                     "polylock.wait-for=2s",
                     "nightly.cron=-"));
-            services.start(getClass().getSimpleName() + "-" + fence, properties);
+            services.start(name + "-" + fence, properties);
 
             Calls calls = new Calls();
             Map<Fault, Overlap.Result> faults =

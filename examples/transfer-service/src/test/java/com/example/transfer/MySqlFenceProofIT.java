@@ -2,12 +2,20 @@
 package com.example.transfer;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("mysql")
-class MySqlFenceProofIT extends FenceProof {
+class MySqlFenceProofIT {
 
-    @Override
-    BankDatabase startDatabase() {
-        return BankDatabase.onMySql();
+    private final FenceProof proof = new FenceProof("MySqlFenceProofIT", BankDatabase::onMySql);
+
+    @Test
+    void withoutTheFenceEachFaultLosesAnUpdate() throws Exception {
+        proof.withoutTheFenceEachFaultLosesAnUpdate();
+    }
+
+    @Test
+    void withTheFenceTheBalancesAddUp() throws Exception {
+        proof.withTheFenceTheBalancesAddUp();
     }
 }

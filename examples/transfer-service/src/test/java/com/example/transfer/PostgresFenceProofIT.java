@@ -1,10 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.transfer;
 
-class PostgresFenceProofIT extends FenceProof {
+import org.junit.jupiter.api.Test;
 
-    @Override
-    BankDatabase startDatabase() {
-        return BankDatabase.onPostgres();
+class PostgresFenceProofIT {
+
+    private final FenceProof proof = new FenceProof("PostgresFenceProofIT", BankDatabase::onPostgres);
+
+    @Test
+    void withoutTheFenceEachFaultLosesAnUpdate() throws Exception {
+        proof.withoutTheFenceEachFaultLosesAnUpdate();
+    }
+
+    @Test
+    void withTheFenceTheBalancesAddUp() throws Exception {
+        proof.withTheFenceTheBalancesAddUp();
     }
 }
