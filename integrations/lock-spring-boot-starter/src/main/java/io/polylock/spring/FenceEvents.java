@@ -13,7 +13,6 @@ import org.springframework.transaction.support.TransactionSynchronization;
 record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
         implements TransactionExecutionListener {
 
-    /** The transaction has no connection yet, so the creation of the table needs no second one. */
     @Override
     public void beforeBegin(TransactionExecution transaction) {
         try {
@@ -24,7 +23,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
         }
         OpenTransaction.of(transaction).ifPresent(open -> {
             if (!open.isReadOnly()) {
-                database.prepare();
+                database.prepare(); // The transaction holds no connection yet.
             }
             open.setFenced(new FencedTransaction(database, open));
         });

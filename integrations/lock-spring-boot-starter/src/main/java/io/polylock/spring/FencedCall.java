@@ -126,11 +126,14 @@ final class FencedCall {
     static void afterClaim(OpenTransaction transaction) {
         if (SpringTransactions.HAS_JPA) {
             innermost().ifPresent(fenced -> EntityManagers.withEarlierEntities(transaction.ownResources())
-                    .filter(session -> fenced.locks.stream()
-                                    .filter(HeldLocks::tryToMarkRefreshed)
-                                    .count()
-                            > 0)
-                    .ifPresent(session -> session.refreshInTransaction(fenced.call)));
+                    .ifPresent(fenced::refreshOnce));
+        }
+    }
+
+    private void refreshOnce(HibernateSession session) {
+        if (!locks.stream().allMatch(HeldLocks::hasRefreshedEntities)) {
+            locks.forEach(HeldLocks::markEntitiesRefreshed);
+            session.refreshInTransaction(call);
         }
     }
 

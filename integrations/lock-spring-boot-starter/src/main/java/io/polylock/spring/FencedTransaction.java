@@ -102,15 +102,18 @@ final class FencedTransaction {
             refusal = Optional.of(e);
             throw e;
         }
-        // A suspended transaction has held its rows since before this one began.
-        if (writable().stream()
-                        .anyMatch(each -> each != this
-                                && missing.stream().anyMatch(lease -> each.lent.containsKey(lease.lockName())))
-                && Snapshots.isKeptBy(connection())) {
+        if (isLentByWritableCaller(missing) && Snapshots.isKeptBy(connection())) {
             call.reportStaleData(
                     "its caller has two transactions in one database, and the fence checks the snapshot of the outer one only",
                     "put all @Locked annotations on the method that begins the inner transaction");
         }
+    }
+
+    /** A suspended transaction does not count, because it has held its rows since before this one began. */
+    private boolean isLentByWritableCaller(List<Lease> leases) {
+        return writable().stream()
+                .filter(each -> each != this)
+                .anyMatch(each -> leases.stream().map(Lease::lockName).anyMatch(each.lent::containsKey));
     }
 
     private interface ClaimMethod {

@@ -17,7 +17,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
@@ -34,7 +33,7 @@ final class HeldLocks {
     private final Runnable release;
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
     private final List<Work> work = new CopyOnWriteArrayList<>();
-    private final AtomicBoolean refreshed = new AtomicBoolean();
+    private volatile boolean refreshedEntities;
     private volatile boolean keptByUncheckedTransaction;
 
     /** @param release releases the leases, and throws if one of them was lost */
@@ -110,9 +109,13 @@ final class HeldLocks {
         return keptByUncheckedTransaction;
     }
 
-    /** Returns true the first time: when the entities of open-in-view are compared behind the fence of these locks. */
-    boolean tryToMarkRefreshed() {
-        return !refreshed.getAndSet(true);
+    /** The entities of open-in-view were compared with their rows while a transaction had claimed these locks. */
+    void markEntitiesRefreshed() {
+        refreshedEntities = true;
+    }
+
+    boolean hasRefreshedEntities() {
+        return refreshedEntities;
     }
 
     Attempts attempts() {

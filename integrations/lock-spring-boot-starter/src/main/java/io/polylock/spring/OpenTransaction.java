@@ -280,8 +280,8 @@ final class OpenTransaction {
 
         @Override
         public void afterCompletion(int status) {
-            fenced.ifPresent(each ->
-                    each.completed()); // Spring calls no listener before the rollback that follows a failed callback.
+            // Spring calls no listener before the rollback that follows a failed callback.
+            fenced.ifPresent(each -> each.completed());
             if (pendingCallbacks.decrementAndGet() == 0) {
                 end(status);
             }

@@ -28,13 +28,17 @@ final class PostgresFenceTable implements FenceTable {
     private static final String IDLE =
             "SELECT name FROM polylock_fence WHERE name > ? AND keep_until < now() ORDER BY name LIMIT " + BATCH;
 
-    /** Keeps a row while any snapshot lacks its last claim, because that transaction could insert the row again without a conflict. */
+    /**
+     * Keeps a row while the snapshot of a user lacks its last claim, because that transaction could insert the row again without a conflict.
+     * Autovacuum has no user.
+     */
     private static final String DELETE =
             """
             DELETE FROM polylock_fence WHERE name = ANY (ARRAY (
                 SELECT name FROM polylock_fence
                 WHERE name IN (%s) AND keep_until < now()
-                  AND age(xmin) > (SELECT max(age(backend_xmin)) FROM pg_stat_activity WHERE datname = current_database())
+                  AND age(xmin) > (SELECT max(age(backend_xmin)) FROM pg_stat_activity
+                                   WHERE datname = current_database() AND usesysid IS NOT NULL)
                 FOR UPDATE SKIP LOCKED))""";
 
     @Override
