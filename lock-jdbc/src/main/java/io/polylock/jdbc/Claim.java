@@ -55,8 +55,9 @@ public final class Claim {
     /**
      * Returns whether the claiming transaction still holds its rows in the table that another connection uses. An inner transaction of the
      * same thread must then not claim them, because it would wait for its own thread. Sends one query, on the other connection.
+     * Ask again just before the inner transaction commits, and roll it back if the answer is false.
      *
-     * <p>MySQL and MariaDB show only that the session is alive, so do not ask after the end of the claiming transaction.
+     * <p>MySQL and MariaDB show only that the session is alive, so there the answer stays true after a commit or a rollback.
      *
      * @throws LockBackendException if the query failed
      */

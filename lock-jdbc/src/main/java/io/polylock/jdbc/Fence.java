@@ -60,7 +60,7 @@ public final class Fence {
      *
      * @param connection in the transaction that then reads and writes; the application ends it
      * @param wait the longest wait for rows that other transactions hold; rounded up to whole seconds, and to at least one
-     * @return the claim, which only nested transactions need
+     * @return the claim, needed only for {@link Claim#covers}
      * @throws ClaimRefusedException if a lease is outdated, or the snapshot of the transaction is stale
      * @throws io.polylock.LockTimeoutException if another transaction held a row until the end of the wait
      * @throws io.polylock.LockBackendException if the table is missing, the database is another product, or a statement failed
@@ -73,7 +73,7 @@ public final class Fence {
 
     /**
      * Like {@link #claim}, for a transaction that has not read yet. On MySQL and MariaDB it takes two statements instead of five, because it
-     * does not check the snapshot.
+     * does not check the snapshot. A transaction that has read already can then lose an update without an exception.
      */
     public Claim claimFirst(Connection connection, Duration wait, Collection<Lease> leases) {
         return make(new Claim(leases, wait), connection, Claim.Snapshot.NONE);

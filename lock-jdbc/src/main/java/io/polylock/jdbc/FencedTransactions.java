@@ -53,12 +53,14 @@ public final class FencedTransactions {
      * Acquires the lock, begins a transaction, claims the row of the lock, runs the callback, commits, and releases the lock. An exception
      * of the callback or of {@link Fence#claim} rolls the transaction back. After a commit the call returns, even if the lock is lost then.
      *
-     * @param wait the longest wait for the lock and its row together
+     * @param wait the longest wait for the lock; the claim gets the rest, rounded up to whole seconds and at least one
      * @return the result of the callback
      * @throws ClaimRefusedException if the fence refused the transaction; the callback has not run
      * @throws io.polylock.LockTimeoutException if the lock or its row was not free in time; the callback has not run
      * @throws io.polylock.LeaseLostException if the lock was lost during the callback; the transaction was rolled back
-     * @throws IllegalStateException if the thread is in a transaction of this {@code Jdbi}, which would commit after the release
+     * @throws io.polylock.LockBackendException if the store of the lock has failed, the table is missing, or the claim has failed
+     * @throws IllegalStateException if the thread is in a transaction of this {@code Jdbi}, which would commit after the release, or if
+     *     the connection has no autocommit
      */
     public <T extends @Nullable Object, X extends Exception> T call(
             DistributedLock lock, Duration wait, HandleCallback<T, X> callback) throws X, InterruptedException {

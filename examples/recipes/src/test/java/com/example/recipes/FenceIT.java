@@ -77,7 +77,7 @@ class FenceIT {
                 fence.claim(connection, Duration.ofSeconds(5), leases.all());
                 transfer(connection);
                 connection.commit();
-            } catch (SQLException | RuntimeException e) {
+            } catch (Throwable e) {
                 connection.rollback();
                 throw e;
             } finally {

@@ -3,13 +3,17 @@ package io.polylock.spring;
 
 import java.sql.Connection;
 import java.util.List;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** What {@code polylock.fence} adds to a call. An interface, because an application without the fence may lack lock-jdbc. */
-interface CallFence {
+/**
+ * What {@code polylock.fence} adds to a call. An interface, because an application without the fence may lack lock-jdbc. The bean is
+ * created with the post-processors; without {@link AopInfrastructureBean}, Spring would create all advisors at that time.
+ */
+interface CallFence extends AopInfrastructureBean {
 
     CallFence OFF = new CallFence() {};
 

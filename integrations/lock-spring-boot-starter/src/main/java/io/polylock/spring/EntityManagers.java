@@ -31,11 +31,10 @@ final class EntityManagers {
         }
     }
 
-    /** Returns the session of a transaction that has just begun with these resources, if it has entities from before. */
-    static Optional<HibernateSession> withEarlierEntities(Set<Object> resources) {
+    /** Returns the session among the resources of a transaction. */
+    static Optional<HibernateSession> sessionAmong(Set<Object> resources) {
         return open(ofThread().filter(resources::contains))
                 .flatMap(entityManager -> hibernate(entityManager).stream())
-                .filter(HibernateSession::hasEntities)
                 .findAny();
     }
 

@@ -125,7 +125,7 @@ final class FencedCall {
     /** The last holder may have committed while the claim waited, after the starter had compared the entities of open-in-view. */
     static void afterClaim(OpenTransaction transaction) {
         if (SpringTransactions.HAS_JPA) {
-            innermost().ifPresent(fenced -> EntityManagers.withEarlierEntities(transaction.ownResources())
+            innermost().ifPresent(fenced -> EntityManagers.sessionAmong(transaction.ownResources())
                     .ifPresent(fenced::refreshOnce));
         }
     }

@@ -109,6 +109,9 @@ final class OpenTransaction {
         resources.addAll(ownResources);
         phase = Phase.RUNNING;
         registerLastCallback();
+        if (fenced.isPresent() && TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(new EndOfClaims(fenced.get()));
+        }
         return this;
     }
 
@@ -246,6 +249,20 @@ final class OpenTransaction {
         }
     }
 
+    /** Spring calls no listener before the rollback that follows a failed callback, and the next callbacks must not rely on the claims. */
+    private record EndOfClaims(FencedTransaction transaction) implements TransactionSynchronization {
+
+        @Override
+        public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            transaction.completed();
+        }
+    }
+
     private final class Callback implements TransactionSynchronization {
 
         @Override
@@ -280,8 +297,6 @@ final class OpenTransaction {
 
         @Override
         public void afterCompletion(int status) {
-            // Spring calls no listener before the rollback that follows a failed callback.
-            fenced.ifPresent(each -> each.completed());
             if (pendingCallbacks.decrementAndGet() == 0) {
                 end(status);
             }

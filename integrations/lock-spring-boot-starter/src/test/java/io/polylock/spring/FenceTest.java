@@ -102,6 +102,7 @@ class FenceTest {
         }
         try (Shop shop = new Shop(url, "jpa=true")) {
             shop.theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited();
+            shop.entitiesFromUnderTheLockAreNotCompared();
         }
         try (Shop shop = new Shop(url, "auto-commit=false", "jpa=true")) {
             shop.theSnapshotOfOpenInViewLosesNoUpdate();
@@ -337,6 +338,11 @@ class FenceTest {
                     .isThrownBy(() -> methods.required(() ->
                             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                                 @Override
+                                public int getOrder() {
+                                    return 1;
+                                }
+
+                                @Override
                                 public void beforeCommit(boolean readOnly) {
                                     throw new ArithmeticException();
                                 }
@@ -422,6 +428,24 @@ class FenceTest {
                 TransactionSynchronizationManager.unbindResource(entities);
             }
             assertThat(count()).isEqualTo(11);
+        }
+
+        void entitiesFromUnderTheLockAreNotCompared() {
+            EntityManagerFactory entities = context.getBean(EntityManagerFactory.class);
+            try (EntityManager ofRequest = entities.createEntityManager()) {
+                TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+                methods.plain(() -> {
+                    transaction("first", () -> {
+                        ofRequest.find(FencedShop.Tally.class, 1L);
+                        increment();
+                    });
+                    ofRequest.find(FencedShop.Tally.class, 1L).n = 100;
+                    transaction("first", () -> {});
+                });
+            } finally {
+                TransactionSynchronizationManager.unbindResource(entities);
+            }
+            assertThat(count()).isEqualTo(100);
         }
 
         /** MySQL refuses the call. PostgreSQL has no snapshot by default. */
