@@ -23,7 +23,7 @@ final class BankDatabase implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final long OPENING_BALANCE = 1_000_000;
 
-    /** InnoDB refreshes its list of transactions only if nobody has read it for 100 ms. */
+    /** InnoDB refreshes its list of transactions only if no query has read it for 100 ms. */
     private static final Duration POLL = Duration.ofMillis(150);
 
     private final AtomicLong lastAccount = new AtomicLong();
