@@ -21,6 +21,6 @@ class LongOperationsIT {
     @TestFactory
     @Tag("mongodb")
     Stream<DynamicTest> mongoDb() {
-        return Row.tests(Rows.longMongoDb());
+        return Row.tests(MongoRows.outsideTheGate());
     }
 }

@@ -15,7 +15,7 @@ class OperationsIT {
     @TestFactory
     @Tag("full")
     Stream<DynamicTest> redisAndPostgresql() {
-        return Row.tests(Stream.of(Rows.sentinel(), Rows.cluster(), QuorumRows.ofTheGate(), Rows.postgresql())
+        return Row.tests(Stream.of(Rows.sentinel(), Rows.cluster(), QuorumRows.ofTheGate(), SqlRows.postgresql())
                 .flatMap(rows -> rows));
     }
 
@@ -23,12 +23,12 @@ class OperationsIT {
     @Tag("full")
     @Tag("mysql")
     Stream<DynamicTest> mySql() {
-        return Row.tests(Rows.mySql());
+        return Row.tests(SqlRows.mySql());
     }
 
     @TestFactory
     @Tag("mongodb")
     Stream<DynamicTest> mongoDb() {
-        return Row.tests(Rows.mongoDb());
+        return Row.tests(MongoRows.ofTheGate());
     }
 }

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.operations;
 
-import io.polylock.servers.DatabasePair;
-import io.polylock.servers.MongoReplicaSet;
-import io.polylock.servers.MySqlPair;
-import io.polylock.servers.PostgresPair;
-import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -14,13 +9,10 @@ final class Rows {
 
     private static final String KILLED = "master killed";
 
-    /** Three managers have used the old primary. Each has a pool of 8, and may have replaced a connection or two meanwhile. */
-    private static final int STALLED_SESSIONS = 30;
-
     private Rows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.of(sentinel(), cluster(), QuorumRows.all(), postgresql(), mySql(), mongoDb(), longMongoDb())
+        return Stream.of(sentinel(), cluster(), QuorumRows.all(), SqlRows.all(), MongoRows.all())
                 .flatMap(rows -> rows);
     }
 
@@ -106,56 +98,5 @@ final class Rows {
                 new Row<>(setup, KILLED, servers, ClusterDeployment::killMaster, failure),
                 new Row<>(setup, "master hangs", servers, ClusterDeployment::hangMaster, failure),
                 new Row<>(setup, "resharding", servers, ClusterDeployment::reshard, Expected.noHarm(5)));
-    }
-
-    static Stream<Row<?>> postgresql() {
-        return Stream.concat(
-                replicated("PostgreSQL, synchronous standby", PostgresPair::start),
-                Stream.of(new Row<>(
-                        "PostgreSQL, PgBouncer, `server_login_retry = 1`",
-                        "`PAUSE` for 5 s, restart, `RESUME`",
-                        PgBouncerDeployment::new,
-                        PgBouncerDeployment::restartBehindPause,
-                        Expected.noHarm(12))));
-    }
-
-    static Stream<Row<?>> mySql() {
-        return replicated("MySQL and MariaDB, semi-synchronous replica", MySqlPair::start);
-    }
-
-    static Stream<Row<?>> mongoDb() {
-        String setup = "MongoDB";
-        Supplier<MongoDeployment> servers = () -> new MongoDeployment("", Traffic.LIGHT);
-        return Stream.of(
-                new Row<>(setup, "`replSetStepDown`", servers, MongoDeployment::stepDown, Expected.noHarm(15)),
-                new Row<>(setup, "rolling restart", servers, MongoDeployment::restartOneByOne, Expected.noHarm(15)),
-                new Row<>(setup, "primary killed", servers, MongoDeployment::killPrimary, Expected.noHarm(20)),
-                new Row<>(
-                        "MongoDB, `w=1` in the URL",
-                        "primary cut off with one client, connections rejected",
-                        () -> new MongoDeployment("&w=1", Traffic.LIGHT),
-                        (set, trial) -> set.cutOffPrimary(trial, MongoReplicaSet.Split.REJECTING),
-                        Expected.noHarm(20)));
-    }
-
-    static Stream<Row<?>> longMongoDb() {
-        return Stream.of(new Row<>(
-                "MongoDB, TTL of 60 s",
-                "primary cut off with one client, packets dropped",
-                () -> new MongoDeployment("", new Traffic(Duration.ofSeconds(60), Traffic.LIGHT.slowdown())),
-                (set, trial) -> set.cutOffPrimary(trial, MongoReplicaSet.Split.SILENT),
-                Expected.noHarm(35)));
-    }
-
-    private static Stream<Row<?>> replicated(String setup, Supplier<DatabasePair> pair) {
-        Supplier<DatabaseDeployment> servers = () -> new DatabaseDeployment(pair.get());
-        return Stream.of(
-                new Row<>(setup, "switchover of 2 s", servers, DatabaseDeployment::switchOver, Expected.noHarm(10)),
-                new Row<>(
-                        setup,
-                        "primary cut off with one client, promotion after 5 s",
-                        servers,
-                        DatabaseDeployment::promoteWhileCutOff,
-                        Expected.noHarm(15).leavingConnections(STALLED_SESSIONS)));
     }
 }
