@@ -16,16 +16,28 @@ public sealed interface DatabasePair extends AutoCloseable permits PostgresPair,
     /** The URL for clients, with a port of 127.0.0.1 that leads to one of the servers. */
     String urlAt(int port);
 
+    /** The URL for clients that lists both servers, the first primary first. */
+    String urlOfBoth();
+
     /** Ends the writes on the primary in order, and waits until the replica has all of them. The primary then serves reads. */
     void demotePrimary();
 
     /** Ends the replication. The primary keeps running, and its commits wait without a limit. */
     void cutOffPrimary();
 
+    /** Kills the primary. */
+    void killPrimary();
+
+    /** Starts the killed primary again. It accepts writes and confirms them without a replica. */
+    void restartPrimaryAlone();
+
+    /** Closes the connections of all clients to the server that was the replica at the start. */
+    void terminateReplicaConnections();
+
     /** Makes the replica accept writes, after it has applied all that it has received. */
     void promoteReplica();
 
-    /** The number of sessions that clients have on both servers. */
+    /** The number of sessions that clients have on the servers that run. */
     int clientSessions();
 
     /** Stops both servers. */

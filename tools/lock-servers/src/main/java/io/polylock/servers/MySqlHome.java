@@ -25,11 +25,15 @@ record MySqlHome(Path directory, Path server) {
      * @throws IllegalStateException if there is none
      */
     static MySqlHome find() {
-        Path directory = Setting.MYSQL_HOME
+        return in(Setting.MYSQL_HOME
                 .value()
                 .map(Path::of)
                 .orElseGet(MariaDbArtifact::home)
-                .toAbsolutePath();
+                .toAbsolutePath());
+    }
+
+    /** The installation in a directory. */
+    static MySqlHome in(Path directory) {
         // MariaDB comes first, because it may install mysqld as a link
         return new MySqlHome(directory, program(directory, MARIADB, MYSQL));
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.servers;
 
-import java.util.stream.Stream;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /**
  * A MariaDB or MySQL primary and a semi-synchronous replica. The primary does not fall back to asynchronous replication, and makes a
@@ -25,23 +26,34 @@ public final class MySqlPair implements DatabasePair {
      * @throws IllegalStateException if a server does not start
      */
     public static MySqlPair start() {
+        return start(IntUnaryOperator.identity());
+    }
+
+    /**
+     * Starts both servers, with a proxy between them.
+     *
+     * @param route takes the port of the primary, and returns the port of 127.0.0.1 at which the other server reaches it
+     * @throws IllegalStateException if a server does not start
+     */
+    public static MySqlPair start(IntUnaryOperator route) {
         MySqlServer primary = MySqlServer.start("log-bin=log", "server-id=1");
         try {
-            return new MySqlPair(primary, MySqlServer.start("server-id=2", "read-only=ON")).synchronise();
+            int sourcePort = route.applyAsInt(primary.port());
+            return new MySqlPair(primary, MySqlServer.start("server-id=2", "read-only=ON")).synchronise(sourcePort);
         } catch (RuntimeException e) {
             primary.close();
             throw e;
         }
     }
 
-    private MySqlPair synchronise() {
+    private MySqlPair synchronise(int sourcePort) {
         try {
             primary.execute(
                     "SET sql_log_bin = 0; CREATE USER replicator; GRANT REPLICATION SLAVE ON *.* TO replicator");
             if (primary.isMariaDb()) {
-                replicateMariaDb();
+                replicateMariaDb(sourcePort);
             } else {
-                replicateMySql();
+                replicateMySql(sourcePort);
             }
             return this;
         } catch (RuntimeException e) {
@@ -50,28 +62,24 @@ public final class MySqlPair implements DatabasePair {
         }
     }
 
-    private void replicateMariaDb() {
+    private void replicateMariaDb(int sourcePort) {
         primary.execute(
                 "SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC, GLOBAL rpl_semi_sync_master_timeout = "
                         + AN_HOUR_IN_MILLIS + ", GLOBAL rpl_semi_sync_master_enabled = ON");
         replica.execute("SET GLOBAL rpl_semi_sync_slave_enabled = ON; CHANGE MASTER TO master_host = '" + LocalPort.HOST
-                + "', master_port = " + primary.port() + ", master_user = 'replicator', master_ssl = 0; START REPLICA");
-        primary.admin().await(status("information_schema", "Rpl_semi_sync_master_clients"), "1");
+                + "', master_port = " + sourcePort + ", master_user = 'replicator', master_ssl = 0; START REPLICA");
+        primary.awaitStatus("Rpl_semi_sync_master_clients", "1");
     }
 
-    private void replicateMySql() {
+    private void replicateMySql(int sourcePort) {
         primary.execute("INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so';"
                 + " SET GLOBAL rpl_semi_sync_source_timeout = " + AN_HOUR_IN_MILLIS
                 + ", GLOBAL rpl_semi_sync_source_enabled = ON");
         replica.execute("INSTALL PLUGIN rpl_semi_sync_replica SONAME 'semisync_replica.so';"
                 + " SET GLOBAL rpl_semi_sync_replica_enabled = ON; CHANGE REPLICATION SOURCE TO source_host = '"
-                + LocalPort.HOST + "', source_port = " + primary.port()
+                + LocalPort.HOST + "', source_port = " + sourcePort
                 + ", source_user = 'replicator'; START REPLICA");
-        primary.admin().await(status("performance_schema", "Rpl_semi_sync_source_clients"), "1");
-    }
-
-    private static String status(String schema, String variable) {
-        return "SELECT variable_value FROM " + schema + ".global_status WHERE variable_name = '" + variable + "'";
+        primary.awaitStatus("Rpl_semi_sync_source_clients", "1");
     }
 
     @Override
@@ -89,6 +97,11 @@ public final class MySqlPair implements DatabasePair {
         return primary.urlAt(port);
     }
 
+    @Override
+    public String urlOfBoth() {
+        return primary.urlAt(List.of(primary.port(), replica.port()));
+    }
+
     /** Makes the primary read-only. Its sessions stay open. */
     @Override
     public void demotePrimary() {
@@ -98,6 +111,22 @@ public final class MySqlPair implements DatabasePair {
     @Override
     public void cutOffPrimary() {
         replica.execute("STOP REPLICA IO_THREAD");
+    }
+
+    @Override
+    public void killPrimary() {
+        primary.kill();
+    }
+
+    /** The restart resets the variables of semi-synchronous replication. */
+    @Override
+    public void restartPrimaryAlone() {
+        primary.restart();
+    }
+
+    @Override
+    public void terminateReplicaConnections() {
+        replica.terminateConnections();
     }
 
     @Override
@@ -111,10 +140,7 @@ public final class MySqlPair implements DatabasePair {
 
     @Override
     public int clientSessions() {
-        String query = "SELECT COUNT(*) FROM information_schema.processlist WHERE user = '" + MySqlTemplate.NAME + "'";
-        return Stream.of(primary, replica)
-                .mapToInt(server -> Integer.parseInt(server.admin().ask(query)))
-                .sum();
+        return primary.clientSessions() + replica.clientSessions();
     }
 
     @Override

@@ -22,6 +22,14 @@ final class MySqlProcess implements SingleProcess {
 
     private static final String PID_FILE = "pid";
 
+    /** Prepares the directory of a server, and returns the command that starts it. */
+    interface Wrapper {
+
+        Wrapper NONE = (command, directory) -> command;
+
+        List<String> around(List<String> command, Path directory) throws IOException;
+    }
+
     private final MySqlHome home;
     private final Supervisor supervisor;
 
@@ -38,7 +46,12 @@ final class MySqlProcess implements SingleProcess {
      * @param offset the initial offset of the clock
      */
     static MySqlProcess start(
-            int port, MySqlTemplate template, List<String> options, Optional<ClockPreload> preload, Duration offset) {
+            int port,
+            MySqlTemplate template,
+            List<String> options,
+            Wrapper wrapper,
+            Optional<ClockPreload> preload,
+            Duration offset) {
         try {
             MySqlHome home = template.home();
             Path directory = Files.createTempDirectory("polylock-mysql-");
@@ -57,7 +70,7 @@ final class MySqlProcess implements SingleProcess {
                     "--datadir=" + template.copyInto(directory),
                     "--tmpdir=" + directory,
                     "--pid-file=" + directory.resolve(PID_FILE)));
-            return new MySqlProcess(home, Supervisor.start(SUPERVISE, directory, command));
+            return new MySqlProcess(home, Supervisor.start(SUPERVISE, directory, wrapper.around(command, directory)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -33,13 +34,14 @@ public final class MySqlServer implements LockServer {
     private final ServerLifecycle<MySqlProcess> lifecycle;
     private final DatabaseAdmin admin;
 
-    private MySqlServer(MySqlTemplate template, List<String> options, Optional<ClockPreload> clock) {
+    private MySqlServer(
+            MySqlTemplate template, List<String> options, MySqlProcess.Wrapper wrapper, Optional<ClockPreload> clock) {
         this.template = template;
         this.clock = clock;
         this.lifecycle = new ServerLifecycle<>(
                 template.home().product(),
                 LocalPort::findFree,
-                (at, offset) -> MySqlProcess.start(at, template, options, clock, offset));
+                (at, offset) -> MySqlProcess.start(at, template, options, wrapper, clock, offset));
         this.admin = new DatabaseAdmin(lifecycle.toString(), this::connectAsAdmin);
     }
 
@@ -68,13 +70,19 @@ public final class MySqlServer implements LockServer {
         List<String> options = Stream.of(serverOptions)
                 .map(option -> option.startsWith("--") ? option : "--" + option)
                 .toList();
-        return new MySqlServer(MySqlTemplate.of(MySqlHome.find()), options, Optional.empty());
+        return start(MySqlHome.find(), options, MySqlProcess.Wrapper.NONE);
+    }
+
+    /** Starts a server of an installation. The options have their leading dashes. */
+    static MySqlServer start(MySqlHome home, List<String> options, MySqlProcess.Wrapper wrapper) {
+        return new MySqlServer(MySqlTemplate.of(home), options, wrapper, Optional.empty());
     }
 
     /** Starts a server whose clock can be moved if there is a C compiler. */
     static MySqlServer startWithMovableClock() {
         MySqlHome home = MySqlHome.find();
-        return new MySqlServer(MySqlTemplate.of(home), List.of(), ClockPreload.forMySql(home));
+        return new MySqlServer(
+                MySqlTemplate.of(home), List.of(), MySqlProcess.Wrapper.NONE, ClockPreload.forMySql(home));
     }
 
     /** Returns true for MariaDB, and false for MySQL. */
@@ -94,7 +102,13 @@ public final class MySqlServer implements LockServer {
 
     /** The URL of this server with another port, such as that of a proxy. */
     String urlAt(int otherPort) {
-        return driver.url(address(otherPort), MySqlTemplate.NAME);
+        return urlAt(List.of(otherPort));
+    }
+
+    /** The URL with a list of hosts. */
+    String urlAt(List<Integer> ports) {
+        return driver.url(
+                ports.stream().map(MySqlServer::address).collect(Collectors.joining(",")), MySqlTemplate.NAME);
     }
 
     /**
@@ -147,6 +161,20 @@ public final class MySqlServer implements LockServer {
         } catch (SQLException e) {
             throw new IllegalStateException(this + " has rejected its administrator", e);
         }
+    }
+
+    /** The number of sessions of the ordinary user. A killed or paused server counts as having none. */
+    int clientSessions() {
+        String query = "SELECT COUNT(*) FROM information_schema.processlist WHERE user = '" + MySqlTemplate.NAME + "'";
+        return lifecycle.isRunning() ? Integer.parseInt(admin.ask(query)) : 0;
+    }
+
+    /** Waits until a status variable has a value. */
+    void awaitStatus(String variable, String expected) {
+        String schema = isMariaDb() ? "information_schema" : "performance_schema";
+        admin.await(
+                "SELECT variable_value FROM " + schema + ".global_status WHERE variable_name = '" + variable + "'",
+                expected);
     }
 
     /**

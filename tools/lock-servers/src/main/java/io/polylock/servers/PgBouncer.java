@@ -52,7 +52,7 @@ public final class PgBouncer implements AutoCloseable {
     private static PgBouncerProcess launch(int port, PostgresServer server, int poolSize) {
         try {
             Path directory = Files.createTempDirectory("polylock-pgbouncer-");
-            PostgresAccount account = PostgresAccount.giveOwnership(directory);
+            ServerAccount account = ServerAccount.giveOwnership(directory);
             Path users = Files.writeString(directory.resolve("users.txt"), "\"polylock\" \"example\"\n");
             Path settings = Files.writeString(
                     directory.resolve("pgbouncer.ini"), SETTINGS.formatted(server.port(), port, users, poolSize));

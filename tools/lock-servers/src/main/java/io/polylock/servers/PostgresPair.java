@@ -2,6 +2,8 @@
 package io.polylock.servers;
 
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 
 /** A PostgreSQL primary and a synchronous standby that follows it by streaming replication. Not thread-safe. */
@@ -21,12 +23,22 @@ public final class PostgresPair implements DatabasePair {
      * @throws IllegalStateException if a server does not start
      */
     public static PostgresPair start() {
+        return start(IntUnaryOperator.identity());
+    }
+
+    /**
+     * Starts both servers, with a proxy between them.
+     *
+     * @param route takes the port of the primary, and returns the port of 127.0.0.1 at which the other server reaches it
+     * @throws IllegalStateException if a server does not start
+     */
+    public static PostgresPair start(IntUnaryOperator route) {
         PostgresServer primary = PostgresServer.start();
         try {
             primary.administer("CREATE ROLE replicator LOGIN REPLICATION");
             // The standby needs no base backup, because both servers begin with a copy of the same directory.
-            PostgresServer standby = PostgresServer.start(PostgresServerOptions.DEFAULTS.with(
-                    "primary_conninfo=host=" + LocalPort.HOST + " port=" + primary.port() + " user=replicator"));
+            PostgresServer standby = PostgresServer.start(PostgresServerOptions.DEFAULTS.with("primary_conninfo=host="
+                    + LocalPort.HOST + " port=" + route.applyAsInt(primary.port()) + " user=replicator"));
             return new PostgresPair(primary, standby).synchronise();
         } catch (RuntimeException e) {
             primary.close();
@@ -61,6 +73,11 @@ public final class PostgresPair implements DatabasePair {
         return primary.urlAt(port);
     }
 
+    @Override
+    public String urlOfBoth() {
+        return primary.urlAt(List.of(primary.port(), standby.port()));
+    }
+
     /** Shuts the primary down, and starts it again as a standby that follows no server. */
     @Override
     public void demotePrimary() {
@@ -80,6 +97,24 @@ public final class PostgresPair implements DatabasePair {
     }
 
     @Override
+    public void killPrimary() {
+        primary.kill();
+    }
+
+    @Override
+    public void restartPrimaryAlone() {
+        primary.restart();
+        primary.administer("ALTER SYSTEM RESET synchronous_standby_names");
+        primary.administer("SELECT pg_reload_conf()");
+        primary.admin().await("SHOW synchronous_standby_names", "");
+    }
+
+    @Override
+    public void terminateReplicaConnections() {
+        standby.terminateBackends();
+    }
+
+    @Override
     public void promoteReplica() {
         standby.administer("SELECT pg_promote()");
     }
@@ -88,6 +123,7 @@ public final class PostgresPair implements DatabasePair {
     public int clientSessions() {
         String query = "SELECT count(*) FROM pg_stat_activity WHERE usename = '" + PostgresTemplate.NAME + "'";
         return Stream.of(primary, standby)
+                .filter(server -> server.lifecycle().isRunning())
                 .mapToInt(server -> Integer.parseInt(server.admin().ask(query)))
                 .sum();
     }

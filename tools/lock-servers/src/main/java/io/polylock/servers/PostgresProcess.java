@@ -108,12 +108,12 @@ final class PostgresProcess implements ServerProcess {
             Duration offset) {
         try {
             Path directory = Files.createTempDirectory("polylock-postgres-");
-            PostgresAccount account = PostgresAccount.giveOwnership(directory);
+            ServerAccount account = ServerAccount.giveOwnership(directory);
             List<String> server = new ArrayList<>();
             if (preload.isPresent()) {
                 Path clock = Supervisor.clockFile(directory);
                 ClockPreload.create(clock, offset);
-                PostgresAccount unused = PostgresAccount.giveOwnership(clock);
+                ServerAccount unused = ServerAccount.giveOwnership(clock);
                 server.addAll(preload.get().command(clock));
             } else {
                 server.add(PostgresHome.program(template.home(), "postgres").toString());
@@ -136,8 +136,8 @@ final class PostgresProcess implements ServerProcess {
     /** Makes the server in a directory a standby from its next start on. */
     static void markAsStandby(Path directory) {
         try {
-            PostgresAccount unused = PostgresAccount.giveOwnership(
-                    Files.createFile(data(directory).resolve("standby.signal")));
+            ServerAccount unused =
+                    ServerAccount.giveOwnership(Files.createFile(data(directory).resolve("standby.signal")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

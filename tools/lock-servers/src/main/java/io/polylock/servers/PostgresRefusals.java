@@ -59,7 +59,7 @@ final class PostgresRefusals {
         server.kill();
         try {
             Path created = Files.createFile(signal);
-            PostgresAccount unused = PostgresAccount.giveOwnership(created);
+            ServerAccount unused = ServerAccount.giveOwnership(created);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

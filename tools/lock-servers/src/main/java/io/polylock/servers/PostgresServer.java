@@ -5,9 +5,11 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 
 /**
  * Starts a real PostgreSQL server for this JVM, on a free port of 127.0.0.1. Tests can pause, kill and restart it.
@@ -89,7 +91,12 @@ public final class PostgresServer implements LockServer {
 
     /** The URL of this server with another port, such as that of a proxy. */
     String urlAt(int otherPort) {
-        return baseUrl(otherPort) + "?user=" + PostgresTemplate.NAME;
+        return urlAt(List.of(otherPort));
+    }
+
+    /** The URL with a list of hosts. */
+    String urlAt(List<Integer> ports) {
+        return baseUrl(ports) + "?user=" + PostgresTemplate.NAME;
     }
 
     /**
@@ -102,11 +109,13 @@ public final class PostgresServer implements LockServer {
         Properties properties = new Properties();
         properties.setProperty("user", PostgresTemplate.ADMIN);
         properties.setProperty("password", template.adminPassword());
-        return DriverManager.getConnection(baseUrl(port()), properties);
+        return DriverManager.getConnection(baseUrl(List.of(port())), properties);
     }
 
-    private static String baseUrl(int port) {
-        return "jdbc:postgresql://" + LocalPort.HOST + ":" + port + "/" + PostgresTemplate.NAME;
+    private static String baseUrl(List<Integer> ports) {
+        return ports.stream()
+                .map(port -> LocalPort.HOST + ":" + port)
+                .collect(Collectors.joining(",", "jdbc:postgresql://", "/" + PostgresTemplate.NAME));
     }
 
     /**

@@ -50,7 +50,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
     }
 
     /** Copies the data directory into another directory. */
-    void copyInto(Path directory, PostgresAccount account) {
+    void copyInto(Path directory, ServerAccount account) {
         String unused = Command.run(
                 account.commandAsAccount(List.of("cp", "-R", data.toString(), directory.toString())), directory);
     }
@@ -58,7 +58,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
     private static PostgresTemplate make(Path home) {
         try {
             Path scratch = TemporaryDirectory.create("polylock-postgres-template-");
-            PostgresAccount account = PostgresAccount.giveOwnership(scratch);
+            ServerAccount account = ServerAccount.giveOwnership(scratch);
             Path data = scratch.resolve(DATA);
             initialise(home, scratch, account);
             Files.writeString(data.resolve("pg_hba.conf"), ACCESS, StandardOpenOption.TRUNCATE_EXISTING);
@@ -87,7 +87,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
         }
     }
 
-    private static void initialise(Path home, Path scratch, PostgresAccount account) {
+    private static void initialise(Path home, Path scratch, ServerAccount account) {
         List<String> command = account.commandAsAccount(List.of(
                 PostgresHome.program(home, "initdb").toString(),
                 "--pgdata=" + DATA,

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The account that runs PostgreSQL: that of this JVM, or {@code nobody} if this is root, because PostgreSQL refuses to
- * run as root.
+ * The account that runs PostgreSQL and Galera: that of this JVM, or {@code nobody} if this is root. PostgreSQL refuses to
+ * run as root, and the state transfer of Galera then writes as {@code nobody}.
  */
-enum PostgresAccount {
+enum ServerAccount {
     OURS,
     NOBODY;
 
@@ -29,14 +29,14 @@ enum PostgresAccount {
      *
      * @throws IllegalStateException if the account {@code nobody} cannot reach the directory
      */
-    static PostgresAccount giveOwnership(Path directory) throws IOException {
+    static ServerAccount giveOwnership(Path directory) throws IOException {
         if (!Files.getAttribute(directory, OWNER).equals(ROOT_ID)) {
             return OURS;
         }
         for (Path above = directory.getParent(); above != null; above = above.getParent()) {
             if (!Files.getAttribute(above, OWNER).equals(NOBODY_ID)
                     && !Files.getPosixFilePermissions(above).contains(PosixFilePermission.OTHERS_EXECUTE)) {
-                throw new IllegalStateException("PostgreSQL does not run as root, and the account nobody cannot reach "
+                throw new IllegalStateException("This server does not run as root, and the account nobody cannot reach "
                         + directory + ", because " + above
                         + " has no permissions for it; set java.io.tmpdir to a directory that all accounts can enter");
             }
