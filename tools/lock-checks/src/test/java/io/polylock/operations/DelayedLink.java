@@ -49,8 +49,12 @@ final class DelayedLink implements AutoCloseable {
         return listener.getLocalPort();
     }
 
+    void delayBy(Duration newDelay) {
+        delay = newDelay;
+    }
+
     void endDelay() {
-        delay = Duration.ZERO;
+        delayBy(Duration.ZERO);
     }
 
     private void accept() throws IOException {

@@ -19,6 +19,20 @@ class LongOperationsIT {
     }
 
     @TestFactory
+    @Tag("mysql")
+    @Tag("galera")
+    Stream<DynamicTest> galera() {
+        return Row.tests(SqlRows.galeraOutsideTheGate());
+    }
+
+    @TestFactory
+    @Tag("mysql")
+    @Tag("group-replication")
+    Stream<DynamicTest> groupReplication() {
+        return Row.tests(SqlRows.groupOutsideTheGate());
+    }
+
+    @TestFactory
     @Tag("mongodb")
     Stream<DynamicTest> mongoDb() {
         return Row.tests(MongoRows.outsideTheGate());

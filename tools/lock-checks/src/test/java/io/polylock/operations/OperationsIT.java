@@ -27,6 +27,22 @@ class OperationsIT {
     }
 
     @TestFactory
+    @Tag("full")
+    @Tag("mysql")
+    @Tag("galera")
+    Stream<DynamicTest> galera() {
+        return Row.tests(SqlRows.galeraOfTheGate());
+    }
+
+    @TestFactory
+    @Tag("full")
+    @Tag("mysql")
+    @Tag("group-replication")
+    Stream<DynamicTest> groupReplication() {
+        return Row.tests(SqlRows.groupOfTheGate());
+    }
+
+    @TestFactory
     @Tag("mongodb")
     Stream<DynamicTest> mongoDb() {
         return Row.tests(MongoRows.ofTheGate());

@@ -4,6 +4,9 @@ package io.polylock.operations;
 import io.polylock.servers.DatabasePair;
 import io.polylock.servers.MySqlPair;
 import io.polylock.servers.PostgresPair;
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -13,10 +16,20 @@ final class SqlRows {
     /** Three managers have used the old primary. Each has a pool of 8, and may have replaced a connection or two meanwhile. */
     private static final int STALLED_SESSIONS = 30;
 
+    private static final String GALERA = "Galera, all nodes in the URL";
+    private static final String GROUP = "Group Replication, all members in the URL";
+
     private SqlRows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.concat(postgresql(), mySql());
+        return Stream.of(
+                        postgresql(),
+                        mySql(),
+                        galeraOfTheGate(),
+                        galeraOutsideTheGate(),
+                        groupOfTheGate(),
+                        groupOutsideTheGate())
+                .flatMap(rows -> rows);
     }
 
     static Stream<Row<?>> postgresql() {
@@ -34,7 +47,8 @@ final class SqlRows {
         return replicated("MySQL and MariaDB, semi-synchronous replica", MySqlPair::start);
     }
 
-    private static Stream<Row<?>> replicated(String setup, Supplier<DatabasePair> pair) {
+    private static Stream<Row<?>> replicated(String setup, Function<IntUnaryOperator, DatabasePair> routedPair) {
+        Supplier<DatabasePair> pair = () -> routedPair.apply(IntUnaryOperator.identity());
         Supplier<DatabaseDeployment> servers = () -> new DatabaseDeployment(pair.get());
         return Stream.of(
                 new Row<>(setup, "switchover of 2 s", servers, DatabaseDeployment::switchOver, Expected.noHarm(10)),
@@ -43,6 +57,61 @@ final class SqlRows {
                         "primary cut off with one client, promotion after 5 s",
                         servers,
                         DatabaseDeployment::promoteWhileCutOff,
-                        Expected.noHarm(15).leavingConnections(STALLED_SESSIONS)));
+                        Expected.noHarm(15).leavingConnections(STALLED_SESSIONS)),
+                new Row<>(
+                        setup,
+                        "acknowledgements %s s late for %s s"
+                                .formatted(LaggingDeployment.LAG.toSeconds(), LaggingDeployment.LENGTH.toSeconds()),
+                        () -> new LaggingDeployment(routedPair),
+                        LaggingDeployment::lag,
+                        Expected.noHarm(50)),
+                new Row<>(
+                        setup + ", both hosts in the URL",
+                        "primary killed, promotion, former primary returns writable",
+                        () -> new TwoHostsDeployment(pair.get()),
+                        TwoHostsDeployment::failOverAndRestartFormerPrimary,
+                        Expected.noHarm(15)));
+    }
+
+    static Stream<Row<?>> galeraOfTheGate() {
+        return Stream.of(new Row<>(
+                GALERA,
+                "node in use cut off",
+                GaleraDeployment::new,
+                GaleraDeployment::cutOffNodeInUse,
+                Expected.noHarm(15)));
+    }
+
+    static Stream<Row<?>> galeraOutsideTheGate() {
+        return Stream.of(new Row<>(
+                GALERA,
+                "rolling restart",
+                GaleraDeployment::new,
+                GaleraDeployment::restartOneByOne,
+                Expected.noHarm(10)));
+    }
+
+    static Stream<Row<?>> groupOfTheGate() {
+        return Stream.of(new Row<>(
+                GROUP,
+                "`group_replication_set_as_primary`",
+                () -> new GroupDeployment(Traffic.LIGHT),
+                GroupDeployment::switchOver,
+                Expected.noHarm(10)));
+    }
+
+    /** With default timeouts, a group needs more than 20 s to replace a primary. Leases with the default TTL may not survive that. */
+    static Stream<Row<?>> groupOutsideTheGate() {
+        String setup = GROUP + ", TTL of 60 s";
+        Supplier<GroupDeployment> servers =
+                () -> new GroupDeployment(new Traffic(Duration.ofSeconds(60), Traffic.LIGHT.slowdown()));
+        return Stream.of(
+                new Row<>(setup, "primary killed", servers, GroupDeployment::killPrimary, Expected.noHarm(35)),
+                new Row<>(
+                        setup,
+                        "primary cut off, packets dropped",
+                        servers,
+                        GroupDeployment::cutOffPrimary,
+                        Expected.noHarm(35).leavingConnections(STALLED_SESSIONS)));
     }
 }

@@ -61,6 +61,12 @@ final class Trial implements AutoCloseable {
         client.repeat(client::challengeKeptLeases, deployment.traffic().paced(CHALLENGE_INTERVAL));
     }
 
+    /** Waits until each client has got a free lock again. The longest wait shows one that has not. */
+    void awaitGrants() {
+        long now = System.nanoTime();
+        await(LIMIT, () -> allHaveGrantsSince(now));
+    }
+
     /** Lets each client take one more lock, which it keeps. Their names are passed to the competitor first. */
     void keepLeasesAgainst(Consumer<String> competitor) {
         for (Client client : clients) {
@@ -168,7 +174,7 @@ final class Trial implements AutoCloseable {
         procedure.run();
         long end = System.nanoTime();
 
-        await(LIMIT, () -> allHaveGrantsSince(end));
+        awaitGrants();
         history.changeSharedLock();
         long changed = System.nanoTime();
         Client auditor = open("auditor", deployment.url());

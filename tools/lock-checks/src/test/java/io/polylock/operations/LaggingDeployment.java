@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.operations;
+
+import io.polylock.servers.DatabasePair;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
+
+/** A database primary whose synchronous replica can acknowledge late. */
+final class LaggingDeployment implements Deployment {
+
+    /** Twice the default time limit of a request. */
+    static final Duration LAG = Duration.ofSeconds(4);
+
+    /** Longer than the TTL, so that only renewals which were answered late can keep a lease. */
+    static final Duration LENGTH = Traffic.USUAL.ttl().plusSeconds(5);
+
+    private final List<DelayedLink> links = new ArrayList<>();
+    private final DatabasePair pair;
+
+    LaggingDeployment(Function<IntUnaryOperator, DatabasePair> routedPair) {
+        this.pair = routedPair.apply(this::link);
+        DatabaseDeployment.createTable(url());
+    }
+
+    private int link(int primaryPort) {
+        DelayedLink link = new DelayedLink(primaryPort, Duration.ZERO);
+        links.add(link);
+        return link.port();
+    }
+
+    /** Every commit succeeds, but only after the time limit of its request. */
+    void lag(Trial trial) {
+        links.forEach(link -> link.delayBy(LAG));
+        trial.openClient();
+        Trial.take(LENGTH);
+        links.forEach(DelayedLink::endDelay);
+    }
+
+    @Override
+    public String url() {
+        return pair.urlAt(pair.primaryPort());
+    }
+
+    @Override
+    public int clientConnections() {
+        return pair.clientSessions();
+    }
+
+    @Override
+    public void close() {
+        try (pair) {
+            links.forEach(DelayedLink::close);
+        }
+    }
+}

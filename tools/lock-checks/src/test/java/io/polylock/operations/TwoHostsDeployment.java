@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.operations;
+
+import io.polylock.servers.DatabasePair;
+import java.time.Duration;
+
+/** A database primary with a synchronous replica, and a URL that lists both. */
+final class TwoHostsDeployment implements Deployment {
+
+    /** Enough for many more than the 50 statements after which Connector/J would return to the first host. */
+    private static final Duration TWO_PRIMARIES = Duration.ofSeconds(4);
+
+    private final DatabasePair pair;
+    private String url;
+
+    TwoHostsDeployment(DatabasePair pair) {
+        this.pair = pair;
+        this.url = pair.urlOfBoth();
+        DatabaseDeployment.createTable(url);
+    }
+
+    /**
+     * The former primary returns writable, and without the newer locks. The clients must stay away from it, also when they reconnect.
+     * Later clients get a URL without it, because a new manager cannot know which of two primaries is the right one.
+     */
+    void failOverAndRestartFormerPrimary(Trial trial) {
+        pair.killPrimary();
+        pair.promoteReplica();
+        trial.openClient();
+        trial.awaitGrants();
+        url = pair.urlAt(pair.replicaPort());
+        pair.restartPrimaryAlone();
+        Trial.take(TWO_PRIMARIES);
+        pair.terminateReplicaConnections();
+        Trial.take(TWO_PRIMARIES);
+    }
+
+    @Override
+    public String url() {
+        return url;
+    }
+
+    @Override
+    public int clientConnections() {
+        return pair.clientSessions();
+    }
+
+    @Override
+    public void close() {
+        pair.close();
+    }
+}
