@@ -1,20 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.explore;
 
+import io.polylock.ManagerOptions;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
 /** Checks the fencing tokens that the store grants, and that a manager sends the requests of one lease one after the other. */
 final class RequestChecker {
 
+    private static final long OVERDUE_NANOS =
+            ManagerOptions.DEFAULTS.answerWithin().toNanos();
+
     private final Schedule schedule;
     private final Map<String, Long> lastTokens = new HashMap<>();
     private final Map<Long, OwnerToken> ownersByToken = new HashMap<>();
-    private final Map<OwnerToken, String> pendingRequests = new HashMap<>();
+    private final List<Pending> pendingRequests = new ArrayList<>();
+
+    private record Pending(OwnerToken owner, String operation, long sentNanos) {}
 
     RequestChecker(Schedule schedule) {
         this.schedule = schedule;
@@ -38,19 +46,27 @@ final class RequestChecker {
         return ownersByToken.containsKey(token);
     }
 
-    /** Sends a request, and fails the schedule if another request of the same lease is pending. Undos may overlap with it. */
+    /**
+     * Sends a request, and fails the schedule if another request of the same lease is pending. Undos may overlap with it, and so may two
+     * renewals, or one that is overdue.
+     */
     <T> T sendAlone(String operation, LockRequest request, Supplier<T> sending) {
         if (schedule.running() && schedule.current().name.contains(" undo#")) {
             return sending.get();
         }
-        String other = pendingRequests.putIfAbsent(request.owner(), operation);
-        if (other != null) {
-            schedule.fail("two requests of one lease are pending: " + other + " and " + operation);
+        Pending pending = new Pending(request.owner(), operation, schedule.now());
+        for (Pending other : pendingRequests) {
+            boolean mayOverlap = other.operation.equals("renew")
+                    && (operation.equals("renew") || pending.sentNanos - other.sentNanos >= OVERDUE_NANOS);
+            if (other.owner.equals(request.owner()) && !mayOverlap) {
+                schedule.fail("two requests of one lease are pending: " + other.operation + " and " + operation);
+            }
         }
+        pendingRequests.add(pending);
         try {
             return sending.get();
         } finally {
-            pendingRequests.remove(request.owner());
+            pendingRequests.remove(pending);
         }
     }
 }

@@ -135,7 +135,7 @@ class LeaseTest {
     }
 
     @Test
-    void releaseWaitsAtMostOneTimeLimitForAPendingRenewalAndContinuesInTheBackground() throws Exception {
+    void releaseWaitsAtMostOneTimeLimitForAPendingRenewal() throws Exception {
         Lease lease = engineFixture.acquire();
         engineFixture.backend.onRenew(step -> {
             engineFixture.blockFor(Duration.ofSeconds(15));
@@ -143,10 +143,12 @@ class LeaseTest {
         });
         engineFixture.clock.advance(Duration.ofSeconds(10));
         long start = engineFixture.clock.nanoTime();
-        assertThat(engineFixture.run(lease::release)).isEqualTo(ReleaseOutcome.UNKNOWN);
-        assertThat(engineFixture.clock.nanoTime() - start).isEqualTo(EngineFixture.TIMEOUT.toNanos());
-        engineFixture.clock.advance(Duration.ofSeconds(1));
+        assertThat(engineFixture.run(lease::release)).isEqualTo(ReleaseOutcome.RELEASED);
+        assertThat(engineFixture.clock.nanoTime() - start).isLessThanOrEqualTo(EngineFixture.TIMEOUT.toNanos());
         assertThat(engineFixture.holder()).isEmpty();
+        engineFixture.clock.advance(Duration.ofSeconds(15));
+        assertThat(engineFixture.holder()).isEmpty();
+        assertThat(engineFixture.run(lease::release)).isEqualTo(ReleaseOutcome.RELEASED);
     }
 
     @Test

@@ -208,6 +208,7 @@ public final class ScriptedBackend implements LockBackend {
 
         @Override
         public Ownership renewRead(LockRequest request) {
+            requestsOfThread.set(List.of(request));
             return renewScript.apply(() -> real.renewRead(request));
         }
 

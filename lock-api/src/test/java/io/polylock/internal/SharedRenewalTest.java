@@ -131,8 +131,9 @@ class SharedRenewalTest {
         engineFixture.clock.advance(INTERVAL);
         assertThat(engineFixture.backend.batches.stream().filter(batch -> batch.size() == 10))
                 .singleElement()
-                .satisfies(batch ->
-                        assertThat(batch).extracting(LockRequest::answerWithin).containsOnly(EngineFixture.TIMEOUT));
+                .satisfies(batch -> assertThat(batch)
+                        .extracting(LockRequest::answerWithin)
+                        .allMatch(limit -> limit.toSeconds() >= 15));
     }
 
     @Test
@@ -274,7 +275,7 @@ class SharedRenewalTest {
     void aLeaseThatIsReleasedWhileItsRenewalWaitsForAThreadIsNotRenewed() throws Exception {
         List<Lease> leases = acquire(600);
         engineFixture.backend.onRenewAll(step -> {
-            engineFixture.blockFor(Duration.ofSeconds(1));
+            engineFixture.blockFor(Duration.ofMillis(500));
             return step.get();
         });
         while (engineFixture.backend.batches.isEmpty()) {

@@ -47,9 +47,12 @@ final class LeaseExpiry {
         renewalUnanswered = true;
     }
 
+    /** Ignores a late answer if the store has confirmed a later request. */
     void renewed(Validity newValidity) {
-        validity = newValidity;
-        renewalUnanswered = false;
+        if (newValidity.startNanos() - validity.startNanos() >= 0) {
+            validity = newValidity;
+            renewalUnanswered = false;
+        }
     }
 
     /** The time for which the holder may rely on the lease, also if the machine slept. */

@@ -19,6 +19,17 @@ import java.util.Optional;
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
 public final class LeaseRenewer {
 
+    /** A long time limit is at most this many times the usual one, because its request occupies a connection. */
+    private static final int LONG_PER_USUAL = 15;
+
+    /** The time limits of a renewal. */
+    enum TimeLimit {
+        /** Lets the late answer of a slow store count. A lease has at most one such renewal at a time. */
+        LONG,
+        /** For the renewals that follow while that one has no answer, because its connection may be dead. */
+        USUAL
+    }
+
     private final LockBackend backend;
     private final LockClock clock;
     private final EngineSettings engineSettings;
@@ -70,43 +81,45 @@ public final class LeaseRenewer {
         return lease.ttl().toNanos() / engineSettings.renewal().perTtl();
     }
 
-    /** The time limit of a renewal with a long TTL. */
+    /** The usual time limit of a renewal with a long TTL. */
     long longestTimeLimitNanos() {
         return answerWithin.toNanos();
     }
 
-    /**
-     * The time limit of a renewal. It is shorter than the remaining validity, so that there is time to repeat a lost
-     * request.
-     */
+    /** The usual time limit of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */
     long timeLimitNanos(ActiveLease lease) {
         return Math.min(lease.remainingNanos(), Math.min(intervalNanos(lease), longestTimeLimitNanos()));
     }
 
-    /** Renews leases within the shortest of their time limits. Skips a lease that is being released. */
-    Report renew(List<ActiveLease> leases) {
+    /** Leaves the end of the validity to another attempt, because the pool of the backend may have only one connection. */
+    private long longTimeLimitNanos(ActiveLease lease) {
+        long remaining = lease.remainingNanos();
+        long usual = longestTimeLimitNanos();
+        return Math.min(remaining - Math.min(remaining / 4, 2 * usual), LONG_PER_USUAL * usual);
+    }
+
+    /** Renews leases within the shortest of their time limits. Skips a lease that is being released or extended. */
+    Report renew(List<ActiveLease> leases, TimeLimit timeLimit) {
         List<Renewal> renewals = new ArrayList<>(leases.size());
         try {
-            leases.forEach(lease -> prepare(lease).ifPresent(renewals::add));
+            leases.forEach(lease -> prepare(lease, timeLimit).ifPresent(renewals::add));
             return apply(renewals, send(renewals));
         } finally {
-            renewals.forEach(renewal -> renewal.lease.requestPermit().giveBack());
+            renewals.forEach(renewal -> renewal.lease.requestPermit().endShare());
         }
     }
 
-    /**
-     * Takes the permit of a lease for a renewal. Returns it at once if the lease is over, because its release may wait
-     * for it.
-     */
-    private Optional<Renewal> prepare(ActiveLease lease) {
-        if (!lease.requestPermit().tryTake()) {
+    /** Shares the permit of a lease for a renewal. Ends that at once if the lease is over, because its release may wait for it. */
+    private Optional<Renewal> prepare(ActiveLease lease, TimeLimit timeLimit) {
+        long usual = timeLimitNanos(lease);
+        if (usual <= 0 || !lease.requestPermit().tryShare(usual)) {
             return Optional.empty();
         }
         Optional<Renewal> renewal = Optional.empty();
         try {
-            long timeLimit = timeLimitNanos(lease);
-            if (lease.phase() == LeaseState.Phase.HELD && timeLimit > 0) {
-                LockRequest request = lease.renewalRequest(Duration.ofNanos(timeLimit));
+            if (lease.phase() == LeaseState.Phase.HELD) {
+                long nanos = timeLimit == TimeLimit.LONG ? Math.max(usual, longTimeLimitNanos(lease)) : usual;
+                LockRequest request = lease.renewalRequest(Duration.ofNanos(nanos));
                 Validity validity = Validity.startingNow(clock, request.ttl(), engineSettings);
                 lease.renewalSent();
                 renewal = Optional.of(new Renewal(lease, request, validity));
@@ -114,7 +127,7 @@ public final class LeaseRenewer {
             return renewal;
         } finally {
             if (renewal.isEmpty()) {
-                lease.requestPermit().giveBack();
+                lease.requestPermit().endShare();
             }
         }
     }

@@ -5,11 +5,14 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.concurrent.SharedTimer;
+import io.polylock.internal.lease.LeaseRenewer.TimeLimit;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,8 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>{@link #schedule} adds a lease to a batch of leases with similar TTLs that are due at about the same time.
- *   <li>When the batch is due, the timer passes the leases of each server to a thread pool of that server.
- *   <li>{@link LeaseRenewer} sends the renewals, in one request for several leases if the store can do that.
+ *   <li>When the batch is due, the timer passes the leases of each server to a {@link RenewalQueue} of that server.
+ *   <li>{@link LeaseRenewer} sends the renewals with a long time limit, in one request for several leases if the store can do that.
+ *   <li>A lease without an answer after the usual time limit gets further renewals with that limit, on other threads.
  *   <li>A renewed lease is scheduled again. After a failure a lease is scheduled sooner, until its validity ends.
  * </ol>
  *
@@ -56,7 +62,11 @@ public final class RenewalScheduler {
      */
     private final Map<BatchKey, Set<ActiveLease>> batches = new HashMap<>();
 
-    private final Map<String, Map<String, Executor>> pools = new HashMap<>();
+    private final Map<List<Object>, Executor> pools = new HashMap<>();
+    private final Map<List<Object>, RenewalQueue> queues = new HashMap<>();
+
+    /** The leases whose renewal with a long time limit is queued or in flight. */
+    private final Set<ActiveLease> awaited = ConcurrentHashMap.newKeySet();
 
     /**
      * The common properties of the leases of a batch.
@@ -100,13 +110,20 @@ public final class RenewalScheduler {
      * it, as the validity does, so the renewal is due at once after a slow answer.
      */
     public void schedule(ActiveLease lease) {
+        int magnitude = magnitude(leaseRenewer.intervalNanos(lease));
+        scheduleWith(lease, new BatchKey(magnitude, dueNanos(lease), leaseRenewer.maxBatch(lease)));
+    }
+
+    private long dueNanos(ActiveLease lease) {
         long interval = leaseRenewer.intervalNanos(lease);
-        int magnitude = magnitude(interval);
-        long step =
-                Math.max(1, (long) ((1L << magnitude) * engineSettings.renewal().jitter()));
+        long step = Math.max(1, (long)
+                (Long.highestOneBit(interval) * engineSettings.renewal().jitter()));
         long latest = lease.validityStartNanos() + interval;
-        long due = latest - Math.floorMod(latest - roundingOffset, step);
-        scheduleWith(lease, new BatchKey(magnitude, due, leaseRenewer.maxBatch(lease)));
+        return latest - Math.floorMod(latest - roundingOffset, step);
+    }
+
+    private boolean isDue(ActiveLease lease) {
+        return dueNanos(lease) - clock.nanoTime() <= 0;
     }
 
     void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
@@ -150,10 +167,24 @@ public final class RenewalScheduler {
                     .add(lease);
         }
         byServer.forEach((server, due) -> {
-            for (int from = 0; from < due.size(); from += key.maxSize) {
-                startRequest(server, due.subList(from, Math.min(from + key.maxSize, due.size())), key);
+            Map<TimeLimit, List<ActiveLease>> byTimeLimit = new EnumMap<>(TimeLimit.class);
+            for (ActiveLease lease : due) {
+                byTimeLimit
+                        .computeIfAbsent(
+                                awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL, absent -> new ArrayList<>())
+                        .add(lease);
             }
+            scheduleNextAttempt(byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()), key);
+            byTimeLimit.forEach(
+                    (timeLimit, leases) -> startRequests(queue(server, key, leases.get(0), timeLimit), leases));
         });
+    }
+
+    /** Plans the attempt that follows if there is no answer in time. An answer replaces it. */
+    private void scheduleNextAttempt(List<ActiveLease> leases, BatchKey key) {
+        long overdue = clock.nanoTime() + Math.min(1L << key.intervalMagnitude, leaseRenewer.longestTimeLimitNanos());
+        BatchKey next = new BatchKey(key.intervalMagnitude, overdue, Math.max(1, key.maxSize / SPLIT));
+        leases.forEach(lease -> scheduleWith(lease, next));
     }
 
     private synchronized List<ActiveLease> takeBatch(BatchKey key) {
@@ -163,62 +194,81 @@ public final class RenewalScheduler {
         return leases;
     }
 
-    private void startRequest(String server, List<ActiveLease> leases, BatchKey key) {
+    private void startRequests(RenewalQueue queue, List<ActiveLease> leases) {
+        queue.add(leases);
+        for (int left = leases.size(); left > 0; left -= queue.maxBatch()) {
+            try {
+                queue.threads().execute(() -> takeFrom(queue, next -> renew(next, queue)));
+            } catch (RejectedExecutionException managerClosed) {
+                SafeLog.log(Level.DEBUG, () -> "leases are not renewed, because the manager is closed");
+            } catch (RuntimeException | Error noThread) {
+                takeFrom(queue, next -> scheduleRetries(next, queue.maxBatch()));
+            }
+        }
+    }
+
+    private void takeFrom(RenewalQueue queue, Consumer<List<ActiveLease>> action) {
+        List<ActiveLease> leases = queue.take();
         try {
-            pool(server, key, leases.get(0)).execute(() -> renew(leases, key.maxSize));
-        } catch (RejectedExecutionException managerClosed) {
-            SafeLog.log(Level.DEBUG, () -> leases.size() + " leases are not renewed, because the manager is closed");
-        } catch (RuntimeException | Error noThread) {
-            scheduleRetries(leases, key.maxSize);
+            action.accept(leases);
+        } finally {
+            if (queue.timeLimit() == TimeLimit.LONG) {
+                leases.forEach(awaited::remove);
+            }
         }
     }
 
     /**
-     * The threads for renewals on one server with a time limit of the same magnitude. A request to a silent server, or
+     * The queue for renewals on one server with a time limit of the same magnitude. A request to a silent server, or
      * with a long time limit, must not delay the renewal of another lease, which could expire in the meantime. Readers have
      * their own threads, because each of them needs a request.
      */
-    private synchronized Executor pool(String server, BatchKey key, ActiveLease lease) {
+    private synchronized RenewalQueue queue(String server, BatchKey key, ActiveLease lease, TimeLimit timeLimit) {
         int magnitude = Math.min(key.intervalMagnitude, magnitude(leaseRenewer.longestTimeLimitNanos()));
-        String name = (lease.slot().isRead() ? "renewal-read-" : "renewal-") + magnitude;
-        return pools.computeIfAbsent(server, absent -> new HashMap<>())
-                .computeIfAbsent(name, absent -> workers.lane(name, leaseRenewer.threads(lease)));
+        String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
+                + (lease.slot().isRead() ? "read-" : "") + magnitude;
+        Executor threads =
+                pools.computeIfAbsent(List.of(server, name), absent -> workers.lane(name, leaseRenewer.threads(lease)));
+        return queues.computeIfAbsent(
+                List.of(server, name, key.intervalMagnitude, key.maxSize),
+                absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new ArrayDeque<>()));
     }
 
     /**
-     * Renews the leases in one request for each magnitude of time limit. A lease with little remaining time, because of
+     * Renews the leases in one request for each magnitude of their usual time limit. A lease with little remaining time, because of
      * its maximum hold, must not shorten the time limit of the others.
      */
-    private void renew(List<ActiveLease> leases, int maxBatch) {
-        Map<Integer, List<ActiveLease>> byTimeLimit = new TreeMap<>();
+    private void renew(List<ActiveLease> leases, RenewalQueue queue) {
+        Map<Integer, List<ActiveLease>> byMagnitude = new TreeMap<>();
         for (ActiveLease lease : leases) {
-            long timeLimit = leaseRenewer.timeLimitNanos(lease);
+            long usual = leaseRenewer.timeLimitNanos(lease);
             if (lease.isAbandoned()) {
+                lease.scheduleRenewal(() -> () -> {});
                 SafeLog.log(
                         Level.WARNING,
                         () -> "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
                                 + " application has no reference to it; close every lease, and unlock a Lock"
                                 + " before its thread ends");
-            } else if (timeLimit > 0) {
-                byTimeLimit
-                        .computeIfAbsent(magnitude(timeLimit), absent -> new ArrayList<>())
+            } else if (!isDue(lease)) {
+                schedule(lease); // another request has renewed it meanwhile
+            } else if (usual > 0) {
+                byMagnitude
+                        .computeIfAbsent(magnitude(usual), absent -> new ArrayList<>())
                         .add(lease);
             }
         }
-        byTimeLimit.values().forEach(group -> renewGroup(group, maxBatch));
+        byMagnitude.values().forEach(group -> renewGroup(group, queue.maxBatch(), queue.timeLimit()));
     }
 
-    private void renewGroup(List<ActiveLease> leases, int maxBatch) {
+    private void renewGroup(List<ActiveLease> leases, int maxBatch, TimeLimit timeLimit) {
         try {
-            LeaseRenewer.Report report = leaseRenewer.renew(leases);
+            LeaseRenewer.Report report = leaseRenewer.renew(leases, timeLimit);
             report.renewed().forEach(this::schedule);
-            report.failure().ifPresent(failure -> {
-                scheduleRetries(report.failed(), maxBatchAfter(failure, leases.size(), maxBatch));
-                logFailure(report.failed(), failure);
-            });
+            report.failure()
+                    .ifPresent(failure ->
+                            repeat(report.failed(), maxBatchAfter(failure, leases.size(), maxBatch), failure));
         } catch (RuntimeException | Error e) {
-            scheduleRetries(leases, maxBatch);
-            logFailure(leases, e);
+            repeat(leases, maxBatch, e);
         }
     }
 
@@ -226,7 +276,13 @@ public final class RenewalScheduler {
         return failure.outcome() == Outcome.UNKNOWN ? Math.max(1, size / SPLIT) : maxBatch;
     }
 
-    private static void logFailure(List<ActiveLease> leases, Throwable failure) {
+    /** Leaves out the leases that another request has renewed meanwhile. */
+    private void repeat(List<ActiveLease> failed, int maxBatch, Throwable failure) {
+        List<ActiveLease> leases = failed.stream().filter(this::isDue).toList();
+        if (leases.isEmpty()) {
+            return;
+        }
+        scheduleRetries(leases, maxBatch);
         String others = leases.size() == 1 ? "" : " and " + (leases.size() - 1) + " others";
         SafeLog.logFailure(
                 Level.WARNING,

@@ -7,21 +7,37 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The permit for the only request of a lease that may be in flight, so that a renewal and a release do not overtake
- * each other. Thread-safe.
+ * Orders the requests of one lease. Renewals share the permit. A release or an extension takes it alone, so that it overtakes no renewal,
+ * except one that has had no answer for the usual time limit. Thread-safe.
  */
 final class RequestPermit {
 
     private final LockClock clock;
     private final List<LockClock.Pause> waiting = new ArrayList<>();
     private boolean taken;
+    private int renewals;
+    private long renewalsOverdueNanos;
 
     RequestPermit(LockClock clock) {
         this.clock = clock;
     }
 
-    synchronized boolean tryTake() {
+    synchronized boolean tryShare(long usualTimeLimitNanos) {
         if (taken) {
+            return false;
+        }
+        renewals++;
+        renewalsOverdueNanos = clock.nanoTime() + usualTimeLimitNanos;
+        return true;
+    }
+
+    synchronized void endShare() {
+        renewals--;
+        waiting.forEach(LockClock.Pause::wake);
+    }
+
+    synchronized boolean tryTake() {
+        if (nanosUntilFree() > 0) {
             return false;
         }
         taken = true;
@@ -30,9 +46,6 @@ final class RequestPermit {
 
     /** Waits for the permit. Returns false if it was not free in time. */
     boolean take(Duration longest) throws InterruptedException {
-        if (tryTake()) {
-            return true;
-        }
         long start = clock.nanoTime();
         LockClock.Pause pause = clock.newPause();
         synchronized (this) {
@@ -42,9 +55,9 @@ final class RequestPermit {
             while (!tryTake()) {
                 long remaining = longest.toNanos() - (clock.nanoTime() - start);
                 if (remaining <= 0) {
-                    return false;
+                    return tryTake();
                 }
-                pause.await(Duration.ofNanos(remaining));
+                pause.await(Duration.ofNanos(Math.min(remaining, nanosUntilFree())));
             }
             return true;
         } finally {
@@ -57,5 +70,12 @@ final class RequestPermit {
     synchronized void giveBack() {
         taken = false;
         waiting.forEach(LockClock.Pause::wake);
+    }
+
+    private synchronized long nanosUntilFree() {
+        if (taken) {
+            return Long.MAX_VALUE;
+        }
+        return renewals == 0 ? 0 : Math.max(0, renewalsOverdueNanos - clock.nanoTime());
     }
 }

@@ -113,18 +113,18 @@ final class PermitCall implements AcquireSteps {
         return hasLeft() ? 0 : Math.max(waiter.remainingNanos(now), ofFirstAttempt);
     }
 
-    /** Shortly before its deadline, the first call lets the queue ask once more for the slots that are only polled. */
+    /** Shortly before its deadline, the first call lets the queue ask once more for each slot. */
     private void planPause() {
         long now = now();
         long remaining = waiter.remainingNanos(now);
         if (remaining <= 0) {
             throw timeoutException();
         }
-        long untilFinalCheck = waiter.nanosUntilFinalCheck(now);
+        long untilFinalCheck = waiter.nanosUntilFinalCheck(now, 0);
         if (untilFinalCheck <= 0 && !finalCheckDone) {
             finalCheckDone = true;
             if (queues.isFirst(this)) {
-                queues.slotWaiters(this).forEach(context.waitQueues()::askUnlessSignalled);
+                queues.slotWaiters(this).forEach(context.waitQueues()::askAgain);
             }
         }
         pauseTime = Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);

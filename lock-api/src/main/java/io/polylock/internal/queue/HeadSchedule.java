@@ -56,6 +56,7 @@ final class HeadSchedule {
     private long nextRequest;
     private WokenBy reason = WokenBy.FIRST_ASK;
     private long requestStart;
+    private long roundTripNanos;
     private Signals signals = Signals.UNUSED;
     private boolean heldByOtherManager;
     private boolean answerOutdated;
@@ -72,6 +73,7 @@ final class HeadSchedule {
         this.engineSettings = engineSettings;
         this.polling = engineSettings.polling();
         this.nextRequest = clock.nanoTime();
+        this.requestStart = nextRequest;
         this.pollInterval = new PollInterval(polling);
         this.turns = turns;
     }
@@ -138,7 +140,17 @@ final class HeadSchedule {
         return heldByOtherManager;
     }
 
+    long nanosSinceRequest(long now) {
+        return now - requestStart;
+    }
+
+    /** The time that the last contended answer took. */
+    long roundTripNanos() {
+        return roundTripNanos;
+    }
+
     void contended(Optional<Duration> holderTtl, long now) {
+        roundTripNanos = now - requestStart;
         awaitsOtherManager = false;
         heldByOtherManager = true;
         turns.otherManagerSeen();

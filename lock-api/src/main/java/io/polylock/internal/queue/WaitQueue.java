@@ -44,12 +44,14 @@ final class WaitQueue {
     private Optional<Waiter> asking = Optional.empty();
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
+    private long signalsTrustedUntil;
 
     WaitQueue(long id, EngineSettings engineSettings, Turns turns, LockClock clock) {
         this.id = id;
         this.engineSettings = engineSettings;
         this.turns = turns;
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
+        this.signalsTrustedUntil = clock.nanoTime();
     }
 
     long id() {
@@ -178,17 +180,20 @@ final class WaitQueue {
             return new WaitStep.Subscribe(id);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
-        boolean isHeldElsewhere = headSchedule.isHeldByOtherManager() || headSchedule.awaitsOtherManager();
-        if (untilNextRequest < remaining || !isHeldElsewhere || waiter.finalCheckDone) {
+        if (untilNextRequest < remaining || !isHeldElsewhere() || waiter.finalCheckDone) {
             return new WaitStep.Pause(Math.min(untilNextRequest, remaining));
         }
-        long untilFinalCheck = waiter.nanosUntilFinalCheck(now);
+        long untilFinalCheck = waiter.nanosUntilFinalCheck(now, headSchedule.roundTripNanos());
         return untilFinalCheck > 0 ? new WaitStep.Pause(untilFinalCheck) : finalCheck(waiter, now);
     }
 
+    private boolean isHeldElsewhere() {
+        return headSchedule.isHeldByOtherManager() || headSchedule.awaitsOtherManager();
+    }
+
     /**
-     * Prepares the end of a wait without another planned request: asks once more if the lock may be free without a
-     * signal, and finds out who holds it.
+     * Prepares the end of a wait without another planned request: finds out who holds the lock, and asks once more, because a
+     * signal may be late. With signals, a request that was sent just now is enough.
      */
     private WaitStep finalCheck(Waiter waiter, long now) {
         if (headSchedule.awaitsOtherManager()) {
@@ -196,15 +201,18 @@ final class WaitQueue {
             return nextStep(waiter, now);
         }
         waiter.finalCheckDone = true;
-        if (!headSchedule.hasSignals()) {
+        if (!headSchedule.hasSignals() || headSchedule.nanosSinceRequest(now) > SHORT_WAIT_NANOS) {
             headSchedule.requestNow(now);
         }
         return timeoutReason.startInspection() ? new WaitStep.Inspect(id) : nextStep(waiter, now);
     }
 
-    /** Makes a request due now if the lock may be free without a signal. */
-    void askUnlessSignalled(long now) {
-        if (headSchedule.awaitsOtherManager() || (headSchedule.isHeldByOtherManager() && !headSchedule.hasSignals())) {
+    /** Makes a request due now if the lock may be free. With signals, which may be late, that happens once in a poll interval at most. */
+    void askAgain(long now) {
+        boolean trustsSignals =
+                headSchedule.hasSignals() && !headSchedule.awaitsOtherManager() && now - signalsTrustedUntil < 0;
+        if (isHeldElsewhere() && !trustsSignals) {
+            signalsTrustedUntil = now + engineSettings.polling().max().toNanos();
             headSchedule.requestNow(now);
         }
     }

@@ -266,9 +266,9 @@ public final class WaitQueues {
         return !ownLeases.containsKey(name) && !queues.containsKey(name);
     }
 
-    /** Lets the queue of a waiter ask at once if its lock may be free without a signal. */
-    public void askUnlessSignalled(Waiter waiter) {
-        updateAndWakeFirst(() -> queueOf(waiter), queue -> queue.askUnlessSignalled(now()));
+    /** Lets the queue of a waiter ask at once if its lock may be free. */
+    public void askAgain(Waiter waiter) {
+        updateAndWakeFirst(() -> queueOf(waiter), queue -> queue.askAgain(now()));
     }
 
     private void updateAndWakeFirst(Supplier<Optional<WaitQueue>> lookup, Consumer<WaitQueue> update) {

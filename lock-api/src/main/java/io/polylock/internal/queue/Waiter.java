@@ -130,13 +130,14 @@ public final class Waiter {
     }
 
     /**
-     * The time until the final check: 50 ms before the wait ends, or in the middle of what remains if that is later.
+     * The time until the final check: 50 ms or four round trips before the wait ends, or in the middle of what remains if that is later.
      */
-    public long nanosUntilFinalCheck(long nowNanos) {
+    public long nanosUntilFinalCheck(long nowNanos, long roundTripNanos) {
         long remaining = remainingNanos(nowNanos);
         if (!finalCheckPlanned) {
             finalCheckPlanned = true;
-            finalCheckNanos = nowNanos + remaining - Math.min(FINAL_CHECK_NANOS, remaining / 2);
+            finalCheckNanos =
+                    nowNanos + remaining - Math.min(Math.max(FINAL_CHECK_NANOS, 4 * roundTripNanos), remaining / 2);
         }
         return finalCheckNanos - nowNanos;
     }
