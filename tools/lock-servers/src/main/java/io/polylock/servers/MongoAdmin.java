@@ -58,7 +58,12 @@ record MongoAdmin(String address) {
      * @param ownAddress the host and the port at which the server reaches itself
      */
     void initiate(String ownAddress) {
-        run("{replSetInitiate: {_id: '" + REPLICA_SET + "', members: [{_id: 0, host: '" + ownAddress + "'}]}}");
+        initiate(REPLICA_SET, ownAddress);
+    }
+
+    /** The same with another name of the replica set. */
+    void initiate(String replicaSet, String ownAddress) {
+        run("{replSetInitiate: {_id: '" + replicaSet + "', members: [{_id: 0, host: '" + ownAddress + "'}]}}");
     }
 
     /**

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A process of {@code mongod}. */
+/** A process of {@code mongod} or {@code mongos}. */
 final class MongoProcess implements SingleProcess {
 
     /** Keeps the memory and the files of a server small. */
@@ -65,13 +65,11 @@ final class MongoProcess implements SingleProcess {
             preload.ifPresent(used -> ClockPreload.create(clock, offset));
             List<String> command =
                     new ArrayList<>(preload.map(used -> used.command(clock)).orElse(List.of(program.toString())));
-            command.addAll(List.of(
-                    "--bind_ip=" + LocalPort.HOST,
-                    "--port=" + port,
-                    "--nounixsocket",
-                    "--quiet",
-                    "--dbpath=" + Files.createDirectory(directory.resolve("data"))));
-            command.addAll(SMALL);
+            command.addAll(List.of("--bind_ip=" + LocalPort.HOST, "--port=" + port, "--nounixsocket", "--quiet"));
+            if (program.endsWith(PROGRAM)) {
+                command.add("--dbpath=" + Files.createDirectory(directory.resolve("data")));
+                command.addAll(SMALL);
+            }
             command.addAll(options);
             return new MongoProcess(program, Supervisor.start(SUPERVISE, directory, command));
         } catch (IOException e) {
@@ -84,14 +82,15 @@ final class MongoProcess implements SingleProcess {
         return supervisor;
     }
 
-    /** Also looks for the pid, because the log may still be that of the process before a restart. */
+    /** Also looks for the pid, because the log may still be that of the process before a restart. A router logs none. */
     @Override
     public boolean isReady() {
         if (!Files.exists(supervisor.directory().resolve("log"))) {
             return false;
         }
         String log = supervisor.log();
-        return log.contains("\"pid\":" + supervisor.pid() + ",") && log.contains("Waiting for connections");
+        boolean isCurrent = !program.endsWith(PROGRAM) || log.contains("\"pid\":" + supervisor.pid() + ",");
+        return isCurrent && log.contains("Waiting for connections");
     }
 
     /** The recovery after SIGKILL takes seconds, and more on a busy machine. */

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
 
@@ -48,9 +49,18 @@ public final class MongoReplicaSet implements AutoCloseable {
      * @throws IllegalStateException if a node does not start
      */
     public static MongoReplicaSet start() {
+        return start(OPTIONS);
+    }
+
+    /** Starts the nodes of a shard. */
+    static MongoReplicaSet startShard() {
+        return start(Stream.concat(Stream.of(OPTIONS), Stream.of("--shardsvr")).toArray(String[]::new));
+    }
+
+    private static MongoReplicaSet start(String[] options) {
         MongoReplicaSet set = new MongoReplicaSet();
         try {
-            set.initiate();
+            set.initiate(options);
             return set;
         } catch (RuntimeException e) {
             set.close();
@@ -58,10 +68,10 @@ public final class MongoReplicaSet implements AutoCloseable {
         }
     }
 
-    private void initiate() {
+    private void initiate(String[] options) {
         List<String> members = new ArrayList<>();
         for (int id = 0; id < NODES; id++) {
-            MongoServer server = MongoServer.member(OPTIONS);
+            MongoServer server = MongoServer.member(options);
             Node node = new Node(server, new MongoMemberProxy(server.port()));
             nodes.add(node);
             members.add("{_id: " + id + ", host: '" + node.proxy().address() + "'}");
@@ -84,8 +94,26 @@ public final class MongoReplicaSet implements AutoCloseable {
     }
 
     private String url(String appName) {
-        return nodes.stream().map(node -> node.proxy().address()).collect(Collectors.joining(",", "mongodb://", "/"))
-                + MongoAdmin.DATABASE + "?replicaSet=" + MongoAdmin.REPLICA_SET + "&appName=" + appName;
+        return "mongodb://" + addresses() + "/" + MongoAdmin.DATABASE + "?replicaSet=" + MongoAdmin.REPLICA_SET
+                + "&appName=" + appName;
+    }
+
+    String addresses() {
+        return nodes.stream().map(node -> node.proxy().address()).collect(Collectors.joining(","));
+    }
+
+    /** Keeps both secondaries behind by this number of whole seconds, so each majority write takes about as long. Zero ends that. */
+    public void delaySecondaries(Duration lag) {
+        Node primary = awaitPrimary(nodes);
+        Document config = primary.server().admin().run("{replSetGetConfig: 1}").get("config", Document.class);
+        config.remove("term");
+        config.put("version", config.getInteger("version") + 1);
+        config.getList("members", Document.class).stream()
+                .filter(member ->
+                        !member.getString("host").equals(primary.proxy().address()))
+                .forEach(member ->
+                        member.append("priority", lag.isZero() ? 1 : 0).append("secondaryDelaySecs", lag.toSeconds()));
+        primary.server().admin(new Document("replSetReconfig", config).toJson());
     }
 
     /** The number of connections that clients with these URLs have open. */

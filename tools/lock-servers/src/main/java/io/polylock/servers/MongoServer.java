@@ -20,10 +20,11 @@ public final class MongoServer implements LockServer {
     private enum Role {
         STANDALONE,
         ONLY_MEMBER,
-        MEMBER
+        MEMBER,
+        ROUTER
     }
 
-    private static final List<String> REPLICATION = List.of("--replSet=" + MongoAdmin.REPLICA_SET, "--oplogSize=64");
+    private static final List<String> REPLICATION = replication(MongoAdmin.REPLICA_SET);
 
     private final Role role;
     private final Optional<ClockPreload> clock;
@@ -31,7 +32,7 @@ public final class MongoServer implements LockServer {
     private final MongoAdmin admin;
 
     private MongoServer(Role role, Optional<ClockPreload> clock, List<String> options) {
-        Path program = MongoProcess.findProgram();
+        Path program = role == Role.ROUTER ? routerProgram() : MongoProcess.findProgram();
         this.role = role;
         this.clock = clock;
         this.lifecycle = new ServerLifecycle<>(
@@ -91,6 +92,35 @@ public final class MongoServer implements LockServer {
      */
     static MongoServer member(String... serverOptions) {
         return start(Role.MEMBER, Optional.empty(), serverOptions);
+    }
+
+    /** Starts the only node of a replica set in a sharded cluster, and returns when it accepts writes. */
+    static MongoServer ofCluster(String replicaSet, String clusterRole) {
+        List<String> options = new ArrayList<>(replication(replicaSet));
+        options.add(clusterRole);
+        MongoServer server = new MongoServer(Role.MEMBER, Optional.empty(), options);
+        try {
+            server.admin.initiate(replicaSet, server.admin.address());
+            server.admin.awaitPrimary();
+            return server;
+        } catch (RuntimeException e) {
+            server.close();
+            throw e;
+        }
+    }
+
+    /** Starts a {@code mongos} whose clock can be moved if there is a C compiler. */
+    static MongoServer router(String configServers) {
+        return new MongoServer(
+                Role.ROUTER, ClockPreload.forMongoDb(routerProgram()), List.of("--configdb=" + configServers));
+    }
+
+    private static Path routerProgram() {
+        return MongoProcess.findProgram().resolveSibling("mongos");
+    }
+
+    private static List<String> replication(String replicaSet) {
+        return List.of("--replSet=" + replicaSet, "--oplogSize=64");
     }
 
     /** Starts a replica set of one node whose clock can be moved if there is a C compiler. */
