@@ -11,7 +11,7 @@ import org.bson.RawBsonDocument;
 /**
  * The update pipelines, each of which calculates the next {@link LockDocument} from the stored one in one atomic step.
  *
- * <p>{@code $name} is a field of the document, and {@code $$NOW} is the server's clock. The other {@code $$name} are variables of the
+ * <p>{@code $name} is a field of the document, and {@code $$now} is the {@link StoreClock}. The other {@code $$name} are variables of the
  * request, which {@link LockCollection} sets. A missing field is smaller than any date, so a new document is free.
  */
 enum Change {
@@ -39,7 +39,7 @@ enum Change {
             """
             {$let: {vars: MEMBERS, in: {$switch: {default: MARKED, branches: [
               {case: '$$own', then: JOINED},
-              {case: {$gt: ['$heldBackUntil', '$$NOW']}, then: MARKED},
+              {case: {$gt: ['$heldBackUntil', '$$now']}, then: MARKED},
               {case: {$and: [IS_FREE, HAS_TOKENS]}, then: STARTED},
               {case: {$and: [{$size: '$$others'}, {$lt: [{$size: '$$others'}, MAX_READERS]}]},
                then: {$mergeObjects: [JOINED, {waiters: REST}]}}]}}}}"""),
@@ -69,7 +69,8 @@ enum Change {
 
     Change(String next) {
         for (Client client : Client.values()) {
-            String text = "{$replaceWith: {$cond: [IS_LOCK, " + next + ", '$$ROOT']}}";
+            String text = "{$replaceWith: {$let: {vars: {now: " + StoreClock.NOW + "}, in: {$cond: [IS_LOCK, " + next
+                    + ", '$$ROOT']}}}}";
             for (Term term : Term.values()) {
                 text = text.replace(term.name(), client == Client.WAITING ? term.whileWaiting : term.expression);
             }
@@ -101,7 +102,7 @@ enum Change {
         LIVE_READERS(
                 """
                 {$filter: {input: {$cond: [IS_HELD, {$ifNull: ['$readers', []]}, []]},
-                           cond: {$gt: ['$$this.expires', '$$NOW']}}}"""),
+                           cond: {$gt: ['$$this.expires', '$$now']}}}"""),
         MAX_READERS(Integer.toString(ReadLeases.MAX_READERS)),
         STARTED(
                 """
@@ -114,7 +115,7 @@ enum Change {
         GRANTED(
                 """
                 {_id: '$_id', owner: '$$owner', label: '$$label', expires: LEASE_END, keepUntil: RETENTION_END,
-                 token: {$max: [{$add: ['$token', 1]}, {$multiply: [{$toLong: '$$NOW'}, 1000]}]},
+                 token: {$max: [{$add: ['$token', 1]}, {$multiply: [{$toLong: '$$now'}, 1000]}]},
                  waiters: BEHIND}"""),
         RENEWED("{$mergeObjects: ['$$ROOT', {expires: {$max: ['$expires', LEASE_END]}, keepUntil: RETENTION_END}]}"),
         /** The year 1970 keeps the lock free if the clock is set back. The event has {@code woken} whole, because that field is new. */
@@ -133,13 +134,13 @@ enum Change {
         LISTED("{$ifNull: ['$waiters', []]}"),
         MAX_WAITERS("100"),
 
-        IS_FREE("{$lte: ['$expires', '$$NOW']}"),
-        IS_HELD("{$gt: ['$expires', '$$NOW']}"),
+        IS_FREE("{$lte: ['$expires', '$$now']}"),
+        IS_HELD("{$gt: ['$expires', '$$now']}"),
         NEXT_SIGNAL("{$add: [{$ifNull: ['$signal', 0]}, 1]}"),
         /** Never moves back, so the clock has passed the last token when the document is deleted. */
-        RETENTION_END("{$max: ['$keepUntil', {$add: ['$$NOW', '$$ttl', '$$retention']}]}"),
+        RETENTION_END("{$max: ['$keepUntil', {$add: ['$$now', '$$ttl', '$$retention']}]}"),
         /** The clock is cut to milliseconds, so one more keeps the lock for its whole TTL. */
-        LEASE_END("{$add: ['$$NOW', '$$ttl', 1]}");
+        LEASE_END("{$add: ['$$now', '$$ttl', 1]}");
 
         private final String expression;
         private final String whileWaiting;

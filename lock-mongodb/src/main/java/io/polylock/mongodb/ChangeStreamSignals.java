@@ -2,7 +2,9 @@
 package io.polylock.mongodb;
 
 import com.mongodb.MongoException;
+import com.mongodb.client.MongoChangeStreamCursor;
 import com.mongodb.client.MongoCursor;
+import com.mongodb.client.MongoIterable;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.DaemonThreads;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -23,19 +26,19 @@ import org.bson.BsonDocument;
 import org.bson.BsonString;
 import org.bson.BsonValue;
 
-/** Release signals for all locks by one change stream, which is open while calls wait and for a moment afterwards. Thread-safe. */
+/** Release signals by one change stream, which is open while calls wait and for a moment afterwards. Thread-safe. */
 final class ChangeStreamSignals implements ReleaseSignals {
 
     /** The server records a change as an update or as a whole document, whichever is shorter. */
-    private static final List<BsonDocument> SIGNALS = List.of(
-            BsonDocument.parse(
-                    """
-                    {$match: {$or: [{'updateDescription.updatedFields.signal': {$exists: true}},
-                                    {'fullDocument.signal': {$exists: true}}]}}"""),
-            BsonDocument.parse(
-                    """
-                    {$project: {documentKey: 1,
-                                woken: {$ifNull: ['$updateDescription.updatedFields.woken', '$fullDocument.woken']}}}"""));
+    private static final BsonDocument SIGNALS = BsonDocument.parse(
+            """
+            {$match: {$or: [{'updateDescription.updatedFields.signal': {$exists: true}},
+                            {'fullDocument.signal': {$exists: true}}]}}""");
+
+    private static final BsonDocument FIELDS = BsonDocument.parse(
+            """
+            {$project: {documentKey: 1, clusterTime: 1,
+                        woken: {$ifNull: ['$updateDescription.updatedFields.woken', '$fullDocument.woken']}}}""");
 
     private static final Duration KEPT_OPEN = Duration.ofSeconds(1);
     private static final Duration TIME_TO_ASK = Duration.ofMillis(10);
@@ -46,11 +49,17 @@ final class ChangeStreamSignals implements ReleaseSignals {
     private final Commands commands;
     private final SignalListeners listeners = new SignalListeners();
     private final DelayedSignals delays = new DelayedSignals(listeners);
-    private final ScheduledExecutorService reader = DaemonThreads.timer("polylock-mongodb-signals");
+
+    /** They take turns, so a stream opens while the one that it replaces still waits for a reply. */
+    private final List<ScheduledExecutorService> readers =
+            List.of(DaemonThreads.timer("polylock-mongodb-signals"), DaemonThreads.timer("polylock-mongodb-signals"));
 
     // guarded by this
+    private final StreamScope scope = new StreamScope(listeners);
+    private int currentStream;
+    private boolean isClosed;
     private boolean isReading;
-    private boolean hasFailed;
+    private boolean hasGap;
     private Deadline unusedFrom = Deadline.in(KEPT_OPEN);
     private CompletableFuture<Optional<MongoException>> opened = new CompletableFuture<>();
 
@@ -62,7 +71,7 @@ final class ChangeStreamSignals implements ReleaseSignals {
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
         Subscription subscription = listeners.add(name, listener);
         try {
-            awaitStream(answerWithin);
+            awaitStream(name, answerWithin);
             return subscription;
         } catch (RuntimeException | Error e) {
             subscription.close();
@@ -91,19 +100,23 @@ final class ChangeStreamSignals implements ReleaseSignals {
     /** Waits for the next reply, after which the thread closes the cursor on the server. An interrupted thread could not do that. */
     void close() {
         synchronized (this) {
-            reader.shutdown();
+            isClosed = true;
+            readers.forEach(ExecutorService::shutdown);
         }
         delays.close();
+        Deadline end = Deadline.in(Duration.ofMillis(2 * REPLY_INTERVAL_MILLIS));
         try {
-            var unused = reader.awaitTermination(2 * REPLY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            for (ExecutorService reader : readers) {
+                var unused = reader.awaitTermination(end.remainingNanos(), TimeUnit.NANOSECONDS);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void awaitStream(Duration limit) {
+    private void awaitStream(LockName name, Duration limit) {
         try {
-            Optional<MongoException> failure = start().get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            Optional<MongoException> failure = start(name).get(limit.toNanos(), TimeUnit.NANOSECONDS);
             if (failure.isPresent()) {
                 throw Failures.of(failure.get(), Outcome.NOT_APPLIED, commands.toString());
             }
@@ -116,44 +129,69 @@ final class ChangeStreamSignals implements ReleaseSignals {
         }
     }
 
-    private synchronized CompletableFuture<Optional<MongoException>> start() {
-        if (reader.isShutdown()) {
+    private synchronized CompletableFuture<Optional<MongoException>> start(LockName name) {
+        if (isClosed) {
             throw new IllegalStateException("the backend for " + commands + " is closed");
         }
         unusedFrom = Deadline.in(KEPT_OPEN);
+        boolean isMissing = scope.add(name);
         if (!isReading) {
-            reader.execute(this::read);
-            isReading = true;
+            replaceStream(0);
+        } else if (isMissing) {
+            scope.removeFilter();
+            replaceStream(0);
         }
         return opened;
     }
 
+    private synchronized void replaceStream(long delayMillis) {
+        if (opened.isDone()) {
+            hasGap |= isReading && !scope.hasPosition();
+            opened = new CompletableFuture<>();
+        }
+        isReading = true;
+        int stream = ++currentStream;
+        var unused = readers.get(stream & 1).schedule(() -> read(stream), delayMillis, TimeUnit.MILLISECONDS);
+    }
+
     /** The driver resumes the stream after a single failure, without losing an event. The cursor ends if the collection is dropped. */
-    private void read() {
+    private void read(int stream) {
         Optional<MongoException> failure = Optional.empty();
-        try (MongoCursor<BsonDocument> events = open()) {
-            if (confirmStream()) {
+        try (MongoCursor<BsonDocument> events = query().cursor()) {
+            if (confirm(stream)) {
                 listeners.gap();
             }
-            while (isNeeded() && events.getServerCursor() != null) {
-                Optional.ofNullable(events.tryNext()).ifPresent(this::deliver);
+            while (isNeeded(stream) && events.getServerCursor() != null) {
+                Optional.ofNullable(events.tryNext())
+                        .or(() -> resumeToken(events))
+                        .filter(next -> advance(stream, next))
+                        .ifPresent(this::deliver);
             }
         } catch (MongoException e) {
             failure = Optional.of(e);
         } catch (IllegalStateException closed) {
             failure = Optional.of(new MongoException("the client is closed", closed));
         } finally {
-            ended(failure);
+            ended(stream, failure);
         }
     }
 
-    private MongoCursor<BsonDocument> open() {
-        return commands.collection()
-                .withTimeout(SILENCE_LIMIT_MILLIS, TimeUnit.MILLISECONDS)
-                .watch(SIGNALS)
+    private synchronized MongoIterable<BsonDocument> query() {
+        return scope.resume(commands.collection()
+                        .withTimeout(SILENCE_LIMIT_MILLIS, TimeUnit.MILLISECONDS)
+                        .watch(List.of(scope.filter(), SIGNALS, FIELDS)))
                 .maxAwaitTime(REPLY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
-                .withDocumentClass(BsonDocument.class)
-                .cursor();
+                .withDocumentClass(BsonDocument.class);
+    }
+
+    private static Optional<BsonDocument> resumeToken(MongoCursor<BsonDocument> events) {
+        return Optional.ofNullable(((MongoChangeStreamCursor<BsonDocument>) events).getResumeToken())
+                .map(token -> new BsonDocument("_id", token));
+    }
+
+    /** The successor of a stream repeats what that has received after its replacement. */
+    private synchronized boolean advance(int stream, BsonDocument next) {
+        return stream == currentStream && scope.advanceTo(next);
     }
 
     private void deliver(BsonDocument event) {
@@ -162,29 +200,41 @@ final class ChangeStreamSignals implements ReleaseSignals {
         }
     }
 
-    /** Returns true if this stream replaces one that ended while there were subscriptions. */
-    private synchronized boolean confirmStream() {
+    /** Returns true if subscriptions may have missed a signal before this stream. */
+    private synchronized boolean confirm(int stream) {
+        if (stream != currentStream) {
+            return false;
+        }
         opened.complete(Optional.empty());
-        return hasFailed;
+        boolean hadGap = hasGap;
+        hasGap = false;
+        return hadGap;
     }
 
-    private synchronized boolean isNeeded() {
+    private synchronized boolean isNeeded(int stream) {
         if (!listeners.isEmpty()) {
             unusedFrom = Deadline.in(KEPT_OPEN);
         }
-        return !reader.isShutdown() && !unusedFrom.hasPassed();
+        if (isClosed || unusedFrom.hasPassed()) {
+            return false;
+        }
+        if (stream == currentStream && scope.restoreFilter()) {
+            replaceStream(0);
+        }
+        return stream == currentStream;
     }
 
-    private synchronized void ended(Optional<MongoException> failure) {
+    private synchronized void ended(int stream, Optional<MongoException> failure) {
+        if (stream != currentStream) {
+            return;
+        }
         if (failure.isPresent()) {
             opened.complete(failure);
         }
-        if (opened.isDone()) {
-            opened = new CompletableFuture<>();
-        }
-        isReading = hasFailed = !reader.isShutdown() && !listeners.isEmpty();
+        scope.reset();
+        isReading = hasGap = !isClosed && !listeners.isEmpty();
         if (isReading) {
-            var unused = reader.schedule(this::read, PAUSE_AFTER_FAILURE_MILLIS, TimeUnit.MILLISECONDS);
+            replaceStream(PAUSE_AFTER_FAILURE_MILLIS);
         }
     }
 }

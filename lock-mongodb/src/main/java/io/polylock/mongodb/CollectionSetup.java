@@ -8,8 +8,11 @@ import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.bson.BsonArray;
+import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
+import org.bson.BsonString;
 
 /** Checks the collection, and creates it with the index that deletes documents after their retention. Thread-safe. */
 final class CollectionSetup {
@@ -31,19 +34,72 @@ final class CollectionSetup {
         if (!nextCheck.hasPassed()) {
             return;
         }
-        List<BsonDocument> indexes = indexes(deadline);
-        if (indexes.stream().anyMatch(index -> key(index).containsKey("_id") && index.containsKey("collation"))) {
-            throw new LockBackendException(
-                    Outcome.REFUSED,
-                    commands
-                            + " has a collation, by which different names can be one lock; use a collection without one");
+        if (commands.collection().getNamespace().getDatabaseName().equals("local")) {
+            throw refused("is in a database that is not replicated; use another database");
         }
-        if (indexes.isEmpty()) {
-            createIndex(deadline);
-        } else if (indexes.stream().noneMatch(index -> key(index).containsKey("keepUntil"))) {
+        indexes(deadline).ifPresentOrElse(found -> check(found, deadline), () -> createIndex(deadline));
+        nextCheck = Deadline.in(CHECK_INTERVAL);
+    }
+
+    private void check(List<BsonDocument> indexes, Deadline deadline) {
+        indexes.forEach(this::check);
+        if (indexes.stream().noneMatch(index -> key(index).containsKey("_id"))) {
+            throw refused("is a time series; use a collection only for locks");
+        }
+        if (isCapped(deadline)) {
+            throw refused("is capped, so it deletes held locks; use a collection that is not");
+        }
+        if (commands.isBehindRouter(deadline) && shardsOfOneName(deadline) > 1) {
+            throw refused("has a shard key by which a lock can exist on two shards; shard it by _id or not at all");
+        }
+        if (indexes.stream().noneMatch(index -> key(index).containsKey("keepUntil"))) {
             addIndex(deadline);
         }
-        nextCheck = Deadline.in(CHECK_INTERVAL);
+    }
+
+    /** An expiry by {@code _id} deletes no lock, because a name is not a date. */
+    private void check(BsonDocument index) {
+        String name = index.getString("name").getValue();
+        if (key(index).containsKey("_id")) {
+            if (index.containsKey("collation")) {
+                throw refused(
+                        "has a collation, by which different names can be one lock; use a collection without one");
+            }
+        } else if (index.containsKey("expireAfterSeconds") && !key(index).containsKey("keepUntil")) {
+            throw refused("has the TTL index " + name + ", which deletes locks or their tokens too early; drop it");
+        } else if (index.getBoolean("unique", BsonBoolean.FALSE).getValue()) {
+            throw refused("has the unique index " + name + ", by which one lock can block another; drop it");
+        }
+    }
+
+    /** Only a capped collection accepts a tailable query. This needs no further right, as {@code listCollections} would. */
+    private boolean isCapped(Deadline deadline) {
+        try {
+            plan(commands.named("find").append("tailable", BsonBoolean.TRUE), deadline);
+            return true;
+        } catch (LockBackendException e) {
+            if (Failures.isBadValue(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private int shardsOfOneName(Deadline deadline) {
+        BsonDocument query = commands.named("find").append("filter", BsonDocument.parse("{_id: 'name'}"));
+        return plan(query, deadline)
+                .getDocument("winningPlan")
+                .getArray("shards")
+                .size();
+    }
+
+    private BsonDocument plan(BsonDocument query, Deadline deadline) {
+        BsonDocument command = new BsonDocument("explain", query).append("verbosity", new BsonString("queryPlanner"));
+        return commands.read(command, deadline).getDocument("queryPlanner");
+    }
+
+    private LockBackendException refused(String causeAndRemedy) {
+        return new LockBackendException(Outcome.REFUSED, commands + " " + causeAndRemedy);
     }
 
     /** Locks work without the index. Its build can be slow if the collection has documents, and waits for members that are down. */
@@ -60,12 +116,13 @@ final class CollectionSetup {
         commands.read(commands.named("createIndexes").append("indexes", BsonArray.parse("[" + INDEX + "]")), deadline);
     }
 
-    private List<BsonDocument> indexes(Deadline deadline) {
+    /** Empty if the collection does not exist. */
+    private Optional<List<BsonDocument>> indexes(Deadline deadline) {
         try {
-            return Commands.firstBatch(commands.read(commands.named("listIndexes"), deadline));
+            return Optional.of(Commands.firstBatch(commands.read(commands.named("listIndexes"), deadline)));
         } catch (LockBackendException e) {
             if (Failures.isMissingCollection(e)) {
-                return List.of();
+                return Optional.empty();
             }
             throw e;
         }

@@ -13,6 +13,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.bson.BsonBoolean;
@@ -40,6 +41,8 @@ final class Commands {
     private final String collection;
     private final Runnable closeClient;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final StoreClock clock = new StoreClock(this);
+    private final ShortLimits limits = new ShortLimits();
     private volatile Deadline idleFrom = Deadline.in(IDLE);
 
     Commands(MongoDatabase database, String collection, Runnable closeClient) {
@@ -66,17 +69,19 @@ final class Commands {
 
     /** Runs a command that changes a lock, and returns when a majority has stored the change. */
     BsonDocument write(BsonDocument command, Deadline deadline) {
+        clock.addTo(command, deadline);
         Majority majority = new Majority();
         BsonDocument reply;
         try {
             reply = run(command.append("writeConcern", new BsonDocumentWrapper<>("majority", majority)), deadline);
         } catch (MongoException e) {
-            throw Failures.of(e, majority.outcomeOfFailure, toString());
+            throw Failures.of(e, majority.giveUp(), toString());
         }
         if (reply.get("writeConcernError") instanceof BsonDocument error) { // arrives with ok: 1
             String reason =
                     error.getString("errmsg", new BsonString("no reason")).getValue();
-            throw new LockBackendException(Outcome.UNKNOWN, "no majority confirmed a write to " + this + ": " + reason);
+            throw new LockBackendException(
+                    Outcome.UNKNOWN, "no majority confirmed a write to " + this + ": " + reason + Failures.LAG);
         }
         return reply;
     }
@@ -102,7 +107,7 @@ final class Commands {
                 .append("limit", new BsonInt32(limit))
                 .append("batchSize", new BsonInt32(limit))
                 .append("singleBatch", BsonBoolean.TRUE);
-        return firstBatch(read(command, deadline)).stream()
+        return firstBatch(read(clock.addTo(command, deadline), deadline)).stream()
                 .map(LockDocument::new)
                 .toList();
     }
@@ -111,6 +116,10 @@ final class Commands {
         return reply.getDocument("cursor").getArray("firstBatch").stream()
                 .map(BsonValue::asDocument)
                 .toList();
+    }
+
+    boolean isBehindRouter(Deadline deadline) {
+        return clock.isBehindRouter(deadline);
     }
 
     MongoCollection<BsonDocument> collection() {
@@ -162,8 +171,9 @@ final class Commands {
     /** The driver also derives the server's limit, {@code maxTimeMS}, from the timeout. */
     private BsonDocument send(BsonDocument command, Deadline deadline) {
         long millis = Math.max(SHORTEST_LIMIT_MILLIS, deadline.remainingMillis());
-        BsonDocument reply = database.withTimeout(millis, TimeUnit.MILLISECONDS)
-                .runCommand(command, ReadPreference.primary(), BsonDocument.class);
+        BsonDocument reply = limits.run(
+                Duration.ofMillis(millis), limit -> database.withTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+                        .runCommand(command, ReadPreference.primary(), BsonDocument.class));
         idleFrom = Deadline.in(IDLE);
         return reply;
     }
@@ -175,9 +185,19 @@ final class Commands {
     private static final class Majority implements Encoder<String> {
 
         private Outcome outcomeOfFailure = Outcome.NOT_APPLIED;
+        private boolean isGivenUp;
+
+        /** Prevents that the command is sent from now on. */
+        synchronized Outcome giveUp() {
+            isGivenUp = true;
+            return outcomeOfFailure;
+        }
 
         @Override
-        public void encode(BsonWriter writer, String w, EncoderContext context) {
+        public synchronized void encode(BsonWriter writer, String w, EncoderContext context) {
+            if (isGivenUp) {
+                throw new CancellationException("the request ended before it had a connection");
+            }
             outcomeOfFailure = Outcome.UNKNOWN;
             writer.writeStartDocument();
             writer.writeString("w", w);

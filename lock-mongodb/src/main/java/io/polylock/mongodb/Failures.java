@@ -3,13 +3,19 @@ package io.polylock.mongodb;
 
 import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
+import com.mongodb.MongoExecutionTimeoutException;
 import com.mongodb.MongoSecurityException;
+import com.mongodb.MongoTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 
 /** Translates the exceptions of the driver. */
 final class Failures {
 
+    /** Ends the message of a write that was sent and not confirmed in time. */
+    static final String LAG = "; if the cause is replication lag, raise the manager's answerWithin above that lag";
+
+    private static final int BAD_VALUE = 2;
     private static final int UNAUTHORIZED = 13;
     private static final int AUTHENTICATION_FAILED = 18;
     private static final int NAMESPACE_NOT_FOUND = 26;
@@ -59,6 +65,10 @@ final class Failures {
         return failure.getCause() instanceof MongoException cause && code(cause) == NAMESPACE_NOT_FOUND;
     }
 
+    static boolean isBadValue(LockBackendException failure) {
+        return failure.getCause() instanceof MongoException cause && code(cause) == BAD_VALUE;
+    }
+
     private static int code(MongoException failure) {
         Throwable reason = failure instanceof MongoSecurityException ? failure.getCause() : failure;
         return reason instanceof MongoCommandException error ? error.getErrorCode() : 0;
@@ -70,6 +80,8 @@ final class Failures {
 
     private static LockBackendException failed(Outcome outcome, MongoException failure, String place) {
         String reason = failure instanceof MongoCommandException error ? error.getErrorMessage() : failure.getMessage();
-        return new LockBackendException(outcome, "a request to " + place + " failed: " + reason, failure);
+        boolean isLate = failure instanceof MongoTimeoutException || failure instanceof MongoExecutionTimeoutException;
+        String remedy = isLate && outcome == Outcome.UNKNOWN ? LAG : "";
+        return new LockBackendException(outcome, "a request to " + place + " failed: " + reason + remedy, failure);
     }
 }

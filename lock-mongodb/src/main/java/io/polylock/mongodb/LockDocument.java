@@ -25,7 +25,8 @@ final class LockDocument {
 
     /** The stored fields, and the clock. */
     static final BsonDocument PROJECTION = RawBsonDocument.parse(
-            "{owner: 1, label: 1, token: 1, expires: 1, readers: 1, heldBackUntil: 1, waiters: 1, now: '$$NOW'}");
+            "{owner: 1, label: 1, token: 1, expires: 1, readers: 1, heldBackUntil: 1, waiters: 1, now: "
+                    + StoreClock.NOW + "}");
 
     /** A lock without a document. */
     static final LockDocument MISSING = new LockDocument(new BsonDocument());

@@ -41,7 +41,7 @@ final class UpdateQueue {
         var store = new BatchedRequest.Store(
                 commands::toString,
                 () -> new LockBackendException(
-                        Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time"));
+                        Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time" + Failures.LAG));
         var shared = new RequestQueue.Shared(new AtomicInteger(CONNECTIONS), threads, timer, store);
         this.queue = new RequestQueue<>(CONNECTIONS, shared, Update::bytes, this::send);
     }

@@ -8,6 +8,8 @@ import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
+import com.mongodb.event.CommandSucceededEvent;
+import com.mongodb.event.ConnectionPoolListener;
 import io.polylock.servers.MongoServer;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +17,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.bson.BsonArray;
 import org.bson.BsonDocument;
+import org.bson.BsonValue;
 
 /** The client of an application, with a database of its own. It records the commands that it sends. */
 final class Mongo implements AutoCloseable {
@@ -26,10 +31,15 @@ final class Mongo implements AutoCloseable {
     private final MongoClient client;
     private final CompletableFuture<Boolean> letGo = new CompletableFuture<>();
     private final Map<String, Runnable> actions = new ConcurrentHashMap<>();
+    private final List<String> events = new CopyOnWriteArrayList<>();
     private volatile String heldBack = "";
 
     /** Takes further options for the URL, such as {@code &w=1}. */
     Mongo(MongoServer server, String options) {
+        this(server, options, new ConnectionPoolListener() {});
+    }
+
+    Mongo(MongoServer server, String options, ConnectionPoolListener poolListener) {
         this.server = server;
         CommandListener recorder = new CommandListener() {
             @Override
@@ -40,11 +50,23 @@ final class Mongo implements AutoCloseable {
                 }
                 actions.getOrDefault(event.getCommandName(), () -> {}).run();
             }
+
+            @Override
+            public void commandSucceeded(CommandSucceededEvent event) {
+                BsonDocument cursor = event.getResponse().getDocument("cursor", new BsonDocument());
+                Stream.of("firstBatch", "nextBatch")
+                        .flatMap(batch -> cursor.getArray(batch, new BsonArray()).stream())
+                        .map(BsonValue::asDocument)
+                        .filter(each -> each.containsKey("documentKey"))
+                        .forEach(each -> events.add(
+                                each.getDocument("documentKey").getString("_id").getValue()));
+            }
         };
         client = MongoClients.create(MongoClientSettings.builder()
                 .applyConnectionString(new ConnectionString(server.url() + options))
                 .applicationName(name)
                 .addCommandListener(recorder)
+                .applyToConnectionPoolSettings(pool -> pool.addConnectionPoolListener(poolListener))
                 .build());
     }
 
@@ -71,6 +93,11 @@ final class Mongo implements AutoCloseable {
 
     List<BsonDocument> sent(String command) {
         return sent.stream().filter(each -> each.getFirstKey().equals(command)).toList();
+    }
+
+    /** The names of the locks in all events that the server has sent. */
+    List<String> events() {
+        return List.copyOf(events);
     }
 
     /** Stops each command with this name before it is written, until {@link #letGo}. */

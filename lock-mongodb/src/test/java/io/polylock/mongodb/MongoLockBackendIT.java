@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.mongodb.client.ClientSession;
 import io.polylock.Lease;
-import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.internal.support.Futures;
@@ -325,25 +324,6 @@ class MongoLockBackendIT {
         token(backend.tryAcquire(request("a")));
         token(backend.tryAcquire(request("b")));
         assertThat(mongo.sent("listIndexes")).hasSize(2);
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
-                    collation: {locale: 'en', strength: 2}  | use a collection without one
-                    viewOn: 'orders', pipeline: []          | use a collection only for locks
-                    validator: {price: {$exists: true}}     | use a collection only for locks
-                    """)
-    void unsuitableCollectionIsRefused(String options, String remedy) {
-        mongo.run("{create: 'polylock', " + options + "}");
-
-        LockBackendException refusal = failure(() -> backend.tryAcquire(request("a")));
-
-        assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
-        assertThat(refusal).hasMessageEndingWith(remedy);
     }
 
     @Test

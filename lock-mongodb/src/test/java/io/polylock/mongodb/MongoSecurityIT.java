@@ -131,6 +131,18 @@ class MongoSecurityIT {
     }
 
     @Test
+    void aNarrowRoleSufficesToRefuseACappedCollection() {
+        try (MongoClient root = MongoClients.create(url("root"))) {
+            root.getDatabase("polylock").runCommand(Document.parse("{create: 'capped', capped: true, size: 4096}"));
+        }
+
+        try (LockBackend backend = open(url("poller") + "&collection=capped")) {
+            assertThat(TestRequests.failure(() -> backend.tryAcquire(request("a"))))
+                    .hasMessageContaining("is capped");
+        }
+    }
+
+    @Test
     void aWrongPasswordIsRefused() {
         assertRefused(url("writer").replace(PASSWORD, PASSWORD + "-wrong"), "check the user, the password");
     }

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.mongodb;
+
+import com.mongodb.MongoTimeoutException;
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Futures;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.bson.BsonDocument;
+
+/**
+ * Keeps a short time limit from the driver, which closes a connection whose command runs out of time, and drops the whole pool if that
+ * connection was still opening. Such a command gets more time on another thread, and only its caller gives up. Thread-safe.
+ */
+final class ShortLimits {
+
+    private static final Duration SHORT = Duration.ofSeconds(1);
+    private static final Duration EXTENDED = Duration.ofSeconds(2);
+
+    /** Each of these commands occupies a connection of the pool. */
+    private static final int MOST_WITHOUT_CALLER = 8;
+
+    private final Executor threads = DaemonThreads.onDemand("polylock-mongodb-short");
+    private final AtomicInteger withoutCaller = new AtomicInteger();
+
+    /** Passes the limit for the driver to the command. */
+    BsonDocument run(Duration limit, Function<Duration, BsonDocument> command) {
+        if (limit.compareTo(SHORT) >= 0 || withoutCaller.get() >= MOST_WITHOUT_CALLER) {
+            return command.apply(limit);
+        }
+        var reply = CompletableFuture.supplyAsync(() -> command.apply(EXTENDED), threads);
+        return Futures.await(reply, LockClock.system(), limit).orElseThrow(() -> {
+            withoutCaller.incrementAndGet();
+            var unused = reply.whenComplete((late, failure) -> withoutCaller.decrementAndGet());
+            return new MongoTimeoutException("no answer within " + limit.toMillis() + " ms");
+        });
+    }
+}
