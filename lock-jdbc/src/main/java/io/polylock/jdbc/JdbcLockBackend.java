@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.DetectingBackend;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.HostList;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -56,7 +59,8 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Uses a data source of the application. Does not connect.
+     * Uses a data source of the application. Does not connect. If a HikariCP pool has a URL with several hosts, the backend opens its own
+     * connections with the settings of that pool, so that all of them reach one server. Other data sources with several hosts are refused.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
@@ -70,16 +74,10 @@ public final class JdbcLockBackend implements LockBackend {
                 LockTable.of(Objects.requireNonNull(options, "options").table());
         String type = dataSource.getClass().getSimpleName();
         String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        ConnectionSource connections = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
-        if (connections
-                .pool()
-                .url()
-                .filter(url -> url.matches("(?s)jdbc:(mysql|mariadb):load-?balance:.*"))
-                .isPresent()) {
-            throw new IllegalArgumentException(
-                    "the data source balances the load between servers, but locks need a single writer;"
-                            + " use a URL that leads to one server");
-        }
+        ConnectionSource ofApplication = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
+        Optional<Product> known = ofApplication.pool().url().flatMap(Product::ofUrl);
+        ConnectionSource connections =
+                known.map(product -> withOneWriter(product, ofApplication)).orElse(ofApplication);
         if (!connections.canListen()) {
             SafeLog.log(
                     Level.INFO,
@@ -88,13 +86,24 @@ public final class JdbcLockBackend implements LockBackend {
         return new JdbcLockBackend(TableSettings.of(table), settings -> {
             Function<Product, TableBackend> backends =
                     product -> product.backend(connections, settings, product.title() + source);
-            return connections
-                    .pool()
-                    .url()
-                    .flatMap(Product::ofUrl)
-                    .map(backends)
+            return known.map(backends)
                     .orElseGet(() -> new DetectingBackend(connections, table, "the database" + source, backends));
         });
+    }
+
+    /** Replaces a pool whose driver would choose a host for each connection. */
+    private static ConnectionSource withOneWriter(Product product, ConnectionSource ofApplication) {
+        HikariDataSource pool = ofApplication.pool().hikari().orElseThrow();
+        if (HostList.isSpreadBy(pool.getJdbcUrl())) {
+            throw new IllegalArgumentException(
+                    "the data source balances the load between servers, but locks need a single writer;"
+                            + " open the manager with a URL that lists the hosts without a mode");
+        }
+        return HostList.isIn(pool.getJdbcUrl())
+                ? ConnectionSource.openPoolLike(
+                        pool,
+                        product.parse(BackendUrl.parse(HostList.urlLike(pool))).pool())
+                : ofApplication;
     }
 
     /**

@@ -46,7 +46,7 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
         DatabaseUrl parsed = product.parse(url);
         TableSettings urlSettings = parsed.common().settings();
         boolean createsTable = parsed.common().createsTable();
-        ConnectionSource connections = parsed.openPool();
+        ConnectionSource connections = ConnectionSource.openPool(parsed.pool());
         JdbcLockBackend backend =
                 new JdbcLockBackend(urlSettings, settings -> product.backend(connections, settings, parsed.server()));
         if (createsTable) {

@@ -4,6 +4,7 @@ package io.polylock.jdbc;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.PoolState;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.TableSettings;
 import java.time.Duration;
@@ -18,9 +19,15 @@ public final class Internals {
         return backend.deleteIdleRows(retention);
     }
 
+    /** Treats a pool as one that the backend has created. */
+    public static ConnectionSource asOwn(HikariDataSource pool) {
+        return new ConnectionSource(
+                pool, PoolState.of(pool, Optional::empty, () -> true), pool, sent -> {}, pool::close);
+    }
+
     /** A backend that treats a pool as one that it has created. */
     public static JdbcLockBackend onOwnPool(HikariDataSource pool, Product product) {
-        ConnectionSource connections = ConnectionSource.ofBackend(pool, pool, Optional::empty, () -> true);
+        ConnectionSource connections = asOwn(pool);
         return new JdbcLockBackend(
                 TableSettings.of(LockTable.of("polylock")),
                 settings -> product.backend(connections, settings, product.title()));

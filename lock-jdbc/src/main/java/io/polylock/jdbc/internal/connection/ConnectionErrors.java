@@ -22,6 +22,9 @@ public final class ConnectionErrors {
     public static final String ROW_LOCKED =
             "has the row of this lock locked by another transaction, or the whole table";
 
+    /** The SQL state of a refusal by the backend itself, on its way through the pool. */
+    private static final String UNSAFE_SETUP = "PL001";
+
     /** The message of Spring's {@code AbstractRoutingDataSource} on a thread for which it has no target. */
     private static final String NO_ROUTE = "Cannot determine target DataSource";
 
@@ -59,6 +62,10 @@ public final class ConnectionErrors {
 
     /** The error for a failure before anything was sent. */
     public LockBackendException noConnection(Throwable failure) {
+        Optional<SQLException> unsafe = sqlError(failure).filter(error -> UNSAFE_SETUP.equals(error.getSQLState()));
+        if (unsafe.isPresent()) {
+            return refused(firstLine(unsafe.get()), failure);
+        }
         Optional<String> refusal = loginRefusal.apply(failure).or(() -> tlsRefusal(failure));
         if (refusal.isPresent()) {
             return refused(refusal.get() + reason(failure), failure);
@@ -69,6 +76,18 @@ public final class ConnectionErrors {
                     message.contains(NO_ROUTE) ? Outcome.REFUSED : Outcome.NOT_APPLIED, message + OWN_THREADS, failure);
         }
         return new LockBackendException(Outcome.NOT_APPLIED, message, failure);
+    }
+
+    /** A failure to connect that {@link #noConnection} converts into a refusal with this message. */
+    static SQLException unsafeSetup(String message) {
+        return new SQLException(message, UNSAFE_SETUP);
+    }
+
+    LockBackendException severalHosts() {
+        return new LockBackendException(
+                Outcome.REFUSED,
+                "the data source of " + server + " chooses among several hosts, but locks need a single writer;"
+                        + " open the manager with the URL instead, or use a HikariCP pool that has the list in its jdbcUrl");
     }
 
     /** The error for a statement that the server may have applied. */

@@ -8,10 +8,13 @@ import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
 import javax.sql.DataSource;
 
 /**
@@ -20,9 +23,11 @@ import javax.sql.DataSource;
  * @param forOperations usually a pool
  * @param pool the size and state of that pool
  * @param forListening for the connection that receives notifications
+ * @param onNoAnswer gets the {@link System#nanoTime} at which a statement was sent that got no answer for long
  * @param onClose closes what the backend has opened
  */
-public record ConnectionSource(DataSource forOperations, PoolState pool, DataSource forListening, Runnable onClose) {
+public record ConnectionSource(
+        DataSource forOperations, PoolState pool, DataSource forListening, LongConsumer onNoAnswer, Runnable onClose) {
 
     private static final Duration CLOSE_TIME_LIMIT = Duration.ofSeconds(1);
 
@@ -34,10 +39,19 @@ public record ConnectionSource(DataSource forOperations, PoolState pool, DataSou
 
     private static final long IDLE_MILLIS = 60_000;
 
-    /** Prepares a new session of the backend's own pool, and returns its connection, a wrapper or a replacement. */
+    /** Prepares a new session of the backend's own pool, and returns its connection or a wrapper. */
     public interface SessionSetup {
         Connection apply(Connection opened) throws SQLException;
     }
+
+    /**
+     * The settings of the backend's own pool.
+     *
+     * @param config has the size and an isolation level. Without a level HikariCP reads it once, from its first connection, and if that
+     *     answer is late, no connection ever works
+     * @param hosts a data source without a pool for each host, in the order of the URL
+     */
+    public record Plan(HikariConfig config, Map<String, DataSource> hosts, Node.Reader nodes, SessionSetup setup) {}
 
     /**
      * The data source of an application, which stays open when the backend is closed.
@@ -45,18 +59,47 @@ public record ConnectionSource(DataSource forOperations, PoolState pool, DataSou
      * @param syntaxes the URLs of the supported databases
      */
     public static ConnectionSource ofApplication(DataSource dataSource, List<UrlSyntax> syntaxes) {
-        return new ConnectionSource(dataSource, PoolState.of(dataSource, syntaxes), dataSource, () -> {});
+        return new ConnectionSource(dataSource, PoolState.of(dataSource, syntaxes), dataSource, sent -> {}, () -> {});
     }
 
-    /**
-     * Creates a pool that opens no connection before the first request.
-     *
-     * @param config has the size and an isolation level. Without a level HikariCP reads it once, from its first connection, and if that
-     *     answer is late, no connection ever works
-     * @param connections a data source without a pool
-     */
-    public static ConnectionSource openPool(HikariConfig config, DataSource connections, SessionSetup setup) {
-        RetryingDataSource retrying = new RetryingDataSource(connections, setup);
+    /** Creates a pool that opens no connection before the first request. */
+    public static ConnectionSource openPool(Plan plan) {
+        return openPool(plan, host -> host::getConnection);
+    }
+
+    /** Creates a pool with the login and the session settings of an application's pool, which it does not use. */
+    public static ConnectionSource openPoolLike(HikariDataSource application, Plan plan) {
+        plan.config.setConnectionInitSql(application.getConnectionInitSql());
+        plan.config.setCatalog(application.getCatalog());
+        return openPool(plan, host -> () -> DirectConnection.open(host, application));
+    }
+
+    private static ConnectionSource openPool(Plan plan, Function<DataSource, Connector> login) {
+        Map<String, Connector> hosts = new LinkedHashMap<>();
+        plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
+        AtomicReference<Runnable> eviction = new AtomicReference<>(() -> {});
+        Optional<SingleWriter> writer = hosts.size() == 1
+                ? Optional.empty()
+                : Optional.of(new SingleWriter(
+                        new Hosts(hosts, plan.nodes), () -> eviction.get().run()));
+        Connector connector =
+                writer.isPresent() ? writer.get() : hosts.values().iterator().next();
+        RetryingDataSource retrying = new RetryingDataSource(connector, plan.setup);
+        HikariDataSource pool = start(plan.config, retrying);
+        PoolState state = PoolState.of(pool, retrying::failure, retrying::closesAtOnce);
+        eviction.set(state::replaceConnections);
+        return new ConnectionSource(
+                pool,
+                state,
+                new RetryingDataSource(connector, opened -> opened),
+                sent -> writer.ifPresent(present -> present.doubt(sent)),
+                () -> {
+                    writer.ifPresent(SingleWriter::close);
+                    close(pool);
+                });
+    }
+
+    private static HikariDataSource start(HikariConfig config, RetryingDataSource retrying) {
         config.setPoolName("polylock");
         config.setDataSource(retrying);
         config.setMinimumIdle(0);
@@ -66,22 +109,7 @@ public record ConnectionSource(DataSource forOperations, PoolState pool, DataSou
         config.setInitializationFailTimeout(-1);
         HikariDataSource pool = new HikariDataSource(config);
         retrying.retryWhile(() -> !pool.isClosed() && pool.getHikariPoolMXBean().getThreadsAwaitingConnection() > 0);
-        return ofBackend(pool, connections, retrying::failure, retrying::closesAtOnce);
-    }
-
-    /**
-     * A pool that the backend has created.
-     *
-     * @param forListening opens connections outside the pool
-     * @param failure the failure of the last attempt of the pool to connect, empty if it succeeded
-     * @param closesAtOnce whether its connections close without waiting for the server
-     */
-    public static ConnectionSource ofBackend(
-            HikariDataSource pool,
-            DataSource forListening,
-            Supplier<Optional<SQLException>> failure,
-            BooleanSupplier closesAtOnce) {
-        return new ConnectionSource(pool, PoolState.of(pool, failure, closesAtOnce), forListening, () -> close(pool));
+        return pool;
     }
 
     /** False for a pool of one connection, because the operations need that one. */

@@ -56,7 +56,10 @@ final class ConnectionTemplate {
     /** The timeout of the socket is not enough, because it limits each wait for data, and an operation may need several. */
     private final Watchdog watchdog = new Watchdog();
 
+    private volatile boolean hasOneHost;
+
     ConnectionTemplate(ConnectionSource source, Dialect dialect) {
+        this.hasOneHost = source.pool().isOwn();
         this.source = source;
         this.dialect = dialect;
         this.errors = dialect.errors();
@@ -238,6 +241,7 @@ final class ConnectionTemplate {
     private boolean isUsable(BorrowedConnection borrowed, PendingOperation<?> pending) {
         Deadline deadline = pending.deadline();
         try {
+            requireOneHost(borrowed);
             if (!borrowed.makeIdle(dialect)) {
                 int most = Math.min(MOST_OPEN_TRANSACTIONS, source.pool().concurrency());
                 if (closesTooMany(pending, Discards.Reason.IN_TRANSACTION, most)) {
@@ -263,6 +267,16 @@ final class ConnectionTemplate {
         }
     }
 
+    /** Sends no request. */
+    private void requireOneHost(BorrowedConnection borrowed) throws SQLException {
+        if (!hasOneHost
+                && HostList.isIn(
+                        String.valueOf(borrowed.connection().getMetaData().getURL()))) {
+            throw errors.severalHosts();
+        }
+        hasOneHost = true;
+    }
+
     private boolean closesTooMany(PendingOperation<?> pending, Discards.Reason reason, int most) {
         return !source.pool().isOwn() && pending.discards().add(reason) > most;
     }
@@ -280,6 +294,7 @@ final class ConnectionTemplate {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
                 if (longWait.hasPassed()) {
+                    source.onNoAnswer().accept(longWait.minus(LONG_WAIT).nanos());
                     source.pool().replaceConnections();
                 }
                 if (e instanceof NotSentException) {

@@ -77,7 +77,8 @@ public final class DirectConnection {
         }
     }
 
-    private static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
+    /** Connects with the current credentials of a pool. */
+    static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
         if (hasCredentialsProvider(pool)) {
             Credentials credentials = pool.getCredentialsProvider().getCredentials();
             return connections.getConnection(credentials.getUsername(), credentials.getPassword());

@@ -86,7 +86,8 @@ public final class PoolState {
      * @param failure the failure of the last attempt to connect, empty if it succeeded
      * @param closesAtOnce whether its connections close without waiting for the server
      */
-    static PoolState of(HikariDataSource pool, Supplier<Optional<SQLException>> failure, BooleanSupplier closesAtOnce) {
+    public static PoolState of(
+            HikariDataSource pool, Supplier<Optional<SQLException>> failure, BooleanSupplier closesAtOnce) {
         return new PoolState(Optional.of(pool), Optional.of(failure), closesAtOnce, List.of());
     }
 
@@ -105,6 +106,11 @@ public final class PoolState {
         return hikari.map(HikariDataSource::getMaximumPoolSize)
                 .map(size -> size > 0 ? size : HIKARI_DEFAULT)
                 .orElse(Integer.MAX_VALUE);
+    }
+
+    /** Empty for another kind of data source. */
+    public Optional<HikariDataSource> hikari() {
+        return hikari;
     }
 
     /** The URL of the pool. Empty if it is unknown. Must not be logged. */

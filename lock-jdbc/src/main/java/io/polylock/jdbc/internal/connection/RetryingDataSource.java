@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.connection;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -21,13 +22,13 @@ public final class RetryingDataSource implements DataSource {
     private static final long PAUSE_MILLIS = 100;
     private static final int SETUP_MILLIS = 2_000;
 
-    private final DataSource target;
+    private final Connector target;
     private final ConnectionSource.SessionSetup setup;
     private volatile BooleanSupplier connectionNeeded = () -> false;
     private volatile Optional<SQLException> failure = Optional.empty();
     private volatile boolean closesAtOnce = true;
 
-    public RetryingDataSource(DataSource target, ConnectionSource.SessionSetup setup) {
+    public RetryingDataSource(Connector target, ConnectionSource.SessionSetup setup) {
         this.target = target;
         this.setup = setup;
     }
@@ -51,7 +52,7 @@ public final class RetryingDataSource implements DataSource {
     public Connection getConnection() throws SQLException {
         while (true) {
             try {
-                Connection connection = setUp(target.getConnection());
+                Connection connection = setUp(target.open());
                 if (!DriverSocket.closesAtOnce(connection)) {
                     closesAtOnce = false;
                 }
@@ -69,26 +70,24 @@ public final class RetryingDataSource implements DataSource {
 
     @Override
     public Connection getConnection(String user, String password) throws SQLException {
-        return target.getConnection(user, password);
+        throw new SQLFeatureNotSupportedException();
     }
 
     @Override
     public PrintWriter getLogWriter() throws SQLException {
-        return target.getLogWriter();
+        throw new SQLFeatureNotSupportedException();
     }
 
     @Override
-    public void setLogWriter(PrintWriter out) throws SQLException {
-        target.setLogWriter(out);
-    }
+    public void setLogWriter(PrintWriter out) {}
 
     /** Does nothing, because the pool would replace the limit of the URL by its own. */
     @Override
     public void setLoginTimeout(int seconds) {}
 
     @Override
-    public int getLoginTimeout() throws SQLException {
-        return target.getLoginTimeout();
+    public int getLoginTimeout() {
+        return 0;
     }
 
     @Override
@@ -98,12 +97,12 @@ public final class RetryingDataSource implements DataSource {
 
     @Override
     public <T> T unwrap(Class<T> type) throws SQLException {
-        return target.unwrap(type);
+        throw new SQLFeatureNotSupportedException();
     }
 
     @Override
-    public boolean isWrapperFor(Class<?> type) throws SQLException {
-        return target.isWrapperFor(type);
+    public boolean isWrapperFor(Class<?> type) {
+        return false;
     }
 
     private Connection setUp(Connection opened) throws SQLException {

@@ -8,6 +8,7 @@ import io.polylock.jdbc.internal.connection.Cancellation;
 import io.polylock.jdbc.internal.connection.ConnectionErrors;
 import io.polylock.jdbc.internal.connection.Dialect;
 import io.polylock.jdbc.internal.connection.DriverSocket;
+import io.polylock.jdbc.internal.connection.Node;
 import io.polylock.jdbc.internal.connection.PendingOperation;
 import io.polylock.jdbc.internal.connection.RunningStatement;
 import java.sql.Connection;
@@ -65,13 +66,24 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
             try {
                 return pending.operation().run(borrowed.connection(), pending.deadline());
             } catch (SQLException e) {
-                if (MySqlErrors.needsNewSession(e)) {
+                if (MySqlErrors.needsNewSession(e) || isPausedNode(borrowed, e)) {
                     borrowed.markOutdated();
                 }
                 if (!MySqlErrors.isConflict(e) || attempt == ATTEMPTS) {
                     throw e;
                 }
             }
+        }
+    }
+
+    /** A node of Galera lets statements wait while it is the source of a backup, and the other nodes go on. */
+    private boolean isPausedNode(BorrowedConnection borrowed, SQLException failure) {
+        try {
+            return table.isOnGalera()
+                    && MySqlErrors.hasWaitedTooLong(failure)
+                    && MySqlNode.read(borrowed.connection()).role() != Node.Role.WRITER;
+        } catch (SQLException e) {
+            return true;
         }
     }
 

@@ -21,8 +21,8 @@ public final class MySqlErrors {
     /** A lock wait timeout, and MariaDB's {@code max_statement_time}. */
     private static final Set<Integer> WAITED_TOO_LONG = Set.of(1205, 1969);
 
-    /** A deadlock, and a row that has changed since the snapshot of the statement. */
-    private static final Set<Integer> CONFLICT = Set.of(1213, 1020);
+    /** A deadlock, and a row that has changed since the snapshot of the statement, or on another member of the group. */
+    private static final Set<Integer> CONFLICT = Set.of(1213, 1020, 3101);
 
     /** The last one is the overflow of {@link MySqlStatements#WRITABLE}. */
     private static final Set<Integer> READ_ONLY = Set.of(1290, 1792, 1836, 1690);
@@ -33,6 +33,7 @@ public final class MySqlErrors {
     private static final Set<Integer> WRONG_STRUCTURE = Set.of(1054, 1176, 1364, 1406);
     private static final Set<Integer> CHECK_VIOLATED = Set.of(3819, 4025);
     private static final Set<Integer> NO_RIGHT = Set.of(1142, 1143);
+    private static final int NODE_NOT_READY = 1047;
     private static final int INTERRUPTED = 1317;
     private static final int NO_TABLE = 1146;
     private static final int STATEMENT_LOG = 1665;
@@ -81,7 +82,9 @@ public final class MySqlErrors {
 
     /** A session stays on its server, and keeps the rights on its database that it had at its start. */
     static boolean needsNewSession(Throwable failure) {
-        return READ_ONLY.contains(number(failure)) || NO_RIGHT.contains(number(failure));
+        return READ_ONLY.contains(number(failure))
+                || NO_RIGHT.contains(number(failure))
+                || number(failure) == NODE_NOT_READY;
     }
 
     /** The statement has ended after a cancel request, and may have committed. Connector/J reports that without a number. */
@@ -144,6 +147,10 @@ public final class MySqlErrors {
         return refused("has a table " + table
                 + " without the column readers MEDIUMBLOB, which read locks need; this corrects it:\nALTER TABLE "
                 + table + " " + change);
+    }
+
+    LockBackendException notReplicated(String cause) {
+        return refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
     }
 
     LockBackendException noDatabase() {

@@ -85,14 +85,6 @@ public final class MySqlSession {
         }
     }
 
-    /** Whether the server has {@code read_only = ON}. */
-    static boolean isOnReadOnlyServer(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT " + MySqlStatements.READ_ONLY)) {
-            return row.next() && row.getBoolean(1);
-        }
-    }
-
     static void execute(Connection connection, String command) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(command);

@@ -47,7 +47,7 @@ final class MySqlStatements {
     static final long HELD_WITH_WAITERS = 3;
 
     /** True on a read-only server. */
-    static final String READ_ONLY = "(CONCAT(@@read_only) NOT IN ('0', 'OFF'))";
+    private static final String READ_ONLY = "(CONCAT(@@read_only) NOT IN ('0', 'OFF'))";
 
     /**
      * True, or an overflow error on a read-only server. Without it an administrator would get locks there, and

@@ -46,7 +46,7 @@ final class MySqlTable {
      *
      * @param database of the table; it never changes, because all requests must use the same table
      */
-    private record Server(String database, String writable, int flushSetting) {}
+    private record Server(String database, String writable, int flushSetting, boolean isGalera) {}
 
     MySqlTable(LockTable table, TimedStatements timed, MySqlErrors errors) {
         this.table = table;
@@ -101,6 +101,10 @@ final class MySqlTable {
         TableStructure structure;
         try {
             structure = structure(connection, deadline);
+            BinaryLog.omission(connection, server(connection, deadline).database())
+                    .ifPresent(cause -> {
+                        throw errors.notReplicated(cause);
+                    });
         } catch (SQLException e) {
             throw new NotSentException(e);
         }
@@ -147,6 +151,10 @@ final class MySqlTable {
         return Set.copyOf(timed.query(connection, query, deadline, row -> LockRow.text(row, 1)));
     }
 
+    boolean isOnGalera() {
+        return server.filter(Server::isGalera).isPresent();
+    }
+
     void forgetCheck() {
         checked = Optional.empty();
     }
@@ -190,6 +198,10 @@ final class MySqlTable {
                         .map(DATABASE_OF_URL::matcher)
                         .filter(Matcher::matches)
                         .map(url -> URLDecoder.decode(url.group(1).replace("+", "%2B"), UTF_8));
+        boolean isGalera = MySqlNode.isGalera(connection);
+        if (isGalera) {
+            timed.awaitOtherNodes();
+        }
         return timed.query(connection, SETTINGS, deadline, row -> {
                     if (row.getBoolean(4)) {
                         timed.cancelLateStatements();
@@ -197,7 +209,8 @@ final class MySqlTable {
                     Optional<String> current = Optional.ofNullable(row.getString(1));
                     // a replica would run a statement that is logged as text with its own read_only, and fail
                     String writable = row.getBoolean(2) ? "TRUE" : MySqlStatements.WRITABLE;
-                    return new Server(named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3));
+                    return new Server(
+                            named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3), isGalera);
                 })
                 .get(0);
     }

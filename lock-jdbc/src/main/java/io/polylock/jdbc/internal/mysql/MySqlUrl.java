@@ -3,8 +3,6 @@ package io.polylock.jdbc.internal.mysql;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.util.DriverDataSource;
-import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
 import io.polylock.jdbc.internal.connection.ConnectionProxy;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.DriverSocket;
@@ -13,9 +11,9 @@ import io.polylock.jdbc.internal.connection.UrlSyntax;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.JdbcUrl;
 import io.polylock.spi.BackendUrl;
-import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,7 +31,7 @@ public final class MySqlUrl implements DatabaseUrl {
     /** The name in messages for a server that may be either. */
     public static final String PRODUCTS = "MySQL or MariaDB";
 
-    /** Without the modes for several hosts, such as {@code loadbalance}, which move connections away from a primary that works. */
+    /** Without the modes for several hosts, such as {@code loadbalance}, because the backend chooses the host. */
     public static final UrlSyntax SYNTAX = new UrlSyntax(
             List.of("mysql", "mariadb"),
             option -> option.matches("(?i)user|.*password[1-3]?"),
@@ -100,13 +98,16 @@ public final class MySqlUrl implements DatabaseUrl {
     }
 
     @Override
-    public ConnectionSource openPool() {
+    public ConnectionSource.Plan pool() {
         // the default of both servers, and the only level that works with every format of the binary log
         HikariConfig pool = url.pool("TRANSACTION_REPEATABLE_READ");
         // makes HikariCP set its network timeouts on the calling thread; otherwise they could replace that of a request
         // later
         pool.setJdbcUrl("jdbc:mysql:");
-        return ConnectionSource.openPool(pool, connections(driverUrl.place()), this::setUp);
+        String database = driverUrl.place().substring(driverUrl.place().lastIndexOf('/'));
+        Map<String, DataSource> hosts = new LinkedHashMap<>();
+        hosts().forEach(host -> hosts.put(host, connections("//" + host + database)));
+        return new ConnectionSource.Plan(pool, hosts, MySqlNode::read, this::setUp);
     }
 
     private List<String> hosts() {
@@ -121,14 +122,8 @@ public final class MySqlUrl implements DatabaseUrl {
                 .findFirst();
     }
 
-    private Connection setUp(Connection opened) throws SQLException {
-        Connection connection = preferWritable(opened);
-        try {
-            MySqlSession.setUp(connection);
-        } catch (SQLException | RuntimeException e) {
-            BorrowedConnection.abort(connection); // the caller knows only the first one
-            throw e;
-        }
+    private Connection setUp(Connection connection) throws SQLException {
+        MySqlSession.setUp(connection);
         // HikariCP aborts the busy connections when it closes, and this driver would send KILL
         return driver == MySqlDriver.MARIADB
                 ? ConnectionProxy.replacing(connection, "abort", () -> {
@@ -136,36 +131,6 @@ public final class MySqlUrl implements DatabaseUrl {
                     connection.close();
                 })
                 : connection;
-    }
-
-    /** Replaces a connection to a read-only host if another one is writable, because both drivers take the first host that answers. */
-    private Connection preferWritable(Connection opened) throws SQLException {
-        String place = driverUrl.place();
-        int database = place.lastIndexOf('/');
-        if (hosts().size() > 1 && MySqlSession.isOnReadOnlyServer(opened)) {
-            for (String host : hosts()) {
-                Optional<Connection> writable = connectIfWritable("//" + host + place.substring(database));
-                if (writable.isPresent()) {
-                    BorrowedConnection.abort(opened);
-                    return writable.get();
-                }
-            }
-        }
-        return opened;
-    }
-
-    private Optional<Connection> connectIfWritable(String place) {
-        Optional<Connection> opened = Optional.empty();
-        try {
-            opened = Optional.of(connections(place).getConnection());
-            if (!MySqlSession.isOnReadOnlyServer(opened.get())) {
-                return opened;
-            }
-        } catch (SQLException e) {
-            SafeLog.log(Level.DEBUG, "a host did not tell whether it is writable", e);
-        }
-        opened.ifPresent(BorrowedConnection::abort);
-        return Optional.empty();
     }
 
     private DataSource connections(String place) {

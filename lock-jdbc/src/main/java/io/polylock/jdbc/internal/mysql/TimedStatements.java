@@ -37,6 +37,7 @@ final class TimedStatements {
     private final ConnectionErrors errors;
     private final Watchdog watchdog = new Watchdog();
     private volatile boolean cancels;
+    private volatile String ofGalera = "";
 
     /**
      * The reply to a write.
@@ -57,6 +58,11 @@ final class TimedStatements {
     /** To be called when the server is known to ignore the limit in the comment. */
     void cancelLateStatements() {
         cancels = true;
+    }
+
+    /** Lets a node of Galera apply the commits of the others before each statement, which could otherwise read old rows. */
+    void awaitOtherNodes() {
+        ofGalera = "wsrep_sync_wait = 7, ";
     }
 
     Reply update(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
@@ -129,10 +135,10 @@ final class TimedStatements {
     }
 
     /** Ends a statement after 56 to 70 % of its time. Safe updates would refuse a batch renewal. */
-    private static String limitOfMariaDb(Deadline deadline) {
+    private String limitOfMariaDb(Deadline deadline) {
         long millis = Math.max(1, deadline.remainingMillis() * 7L / 10);
         long step = Math.max(1, Long.highestOneBit(millis) >> (LIMIT_BITS - 1));
-        return "/*M! SET STATEMENT sql_safe_updates = 0, max_statement_time = "
+        return "/*M! SET STATEMENT " + ofGalera + "sql_safe_updates = 0, max_statement_time = "
                 + BigDecimal.valueOf(millis / step * step, 3) + " FOR */ ";
     }
 }

@@ -2,6 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.connection.Node;
 import io.polylock.jdbc.internal.connection.RunningStatement;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -31,6 +32,15 @@ public final class PostgresSession {
             SELECT pg_catalog.pg_is_in_recovery() OR reset_val = 'on'
             FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'
             """;
+
+    private static final String SERVER =
+            """
+            SELECT pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()),
+                   pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000
+            """;
+
+    /** The name of a file of the log begins with its timeline. */
+    private static final String TIMELINE = "SELECT pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_lsn())";
 
     private static final String HAS_NOT_WRITTEN = "SELECT pg_catalog.txid_current_if_assigned() IS NULL";
 
@@ -83,6 +93,28 @@ public final class PostgresSession {
     /** Whether the server is a standby, or read-only by the configuration of the server, the database or the user. */
     static boolean isOnReadOnlyServer(Connection connection) throws SQLException {
         return isTrue(connection, IS_READ_ONLY_SERVER);
+    }
+
+    /** The time of its start tells one server from another. */
+    static Node node(Connection connection) throws SQLException {
+        Node.Role role = isOnReadOnlyServer(connection) ? Node.Role.FOLLOWER : Node.Role.WRITER;
+        long timeline = role == Node.Role.WRITER ? timeline(connection) : 0;
+        long asked = System.nanoTime();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(SERVER)) {
+            row.next();
+            Node.Clock clock = Node.Clock.read(asked, (long) row.getDouble(2));
+            return new Node(role, row.getString(1), Optional.empty(), (long) row.getDouble(1), timeline, clock);
+        }
+    }
+
+    private static long timeline(Connection connection) {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(TIMELINE)) {
+            return row.next() ? Long.parseLong(row.getString(1).substring(0, 8), 16) : 0;
+        } catch (SQLException notOffered) {
+            return 0; // a broken connection fails again at the next statement
+        }
     }
 
     /** Reads the running statements on a table. Only their ages tell whose they are, because a proxy hides the process id. */

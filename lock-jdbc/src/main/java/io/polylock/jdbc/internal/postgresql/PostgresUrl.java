@@ -7,12 +7,14 @@ import io.polylock.jdbc.internal.connection.UrlSyntax;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.JdbcUrl;
 import io.polylock.spi.BackendUrl;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
@@ -55,32 +57,30 @@ public final class PostgresUrl implements DatabaseUrl {
     }
 
     @Override
-    public ConnectionSource openPool() {
-        return ConnectionSource.openPool(
-                url.pool("TRANSACTION_READ_COMMITTED"), connections(), SessionSettings::applyTo);
+    public ConnectionSource.Plan pool() {
+        Map<String, DataSource> hosts = new LinkedHashMap<>();
+        hosts().forEach(host -> hosts.put(host, connections(host)));
+        return new ConnectionSource.Plan(
+                url.pool("TRANSACTION_READ_COMMITTED"), hosts, PostgresSession::node, SessionSettings::applyTo);
     }
 
-    /** A data source without a pool. */
-    DataSource connections() {
+    private DataSource connections(String host) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setURL(text);
         url.driverUrl().user().ifPresent(source::setUser);
         url.driverUrl().password().ifPresent(source::setPassword);
-        int hosts = source.getServerNames().length;
+        if (hosts().size() > 1) {
+            int port = host.lastIndexOf(':');
+            source.setServerNames(new String[] {host.substring(0, port)});
+            source.setPortNumbers(new int[] {Integer.parseInt(host.substring(port + 1))});
+            source.setTargetServerType("any"); // the backend must see the standbys too
+        }
         if (!has(PGProperty.CONNECT_TIMEOUT)) {
             // a host that is off must leave a part of the 2 s of a request to the next one
-            source.setConnectTimeout(hosts > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
+            source.setConnectTimeout(hosts().size() > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
         }
         if (!has(PGProperty.LOGIN_TIMEOUT)) {
-            source.setLoginTimeout(hosts * Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
-        }
-        if (hosts > 1 && !has(PGProperty.TARGET_SERVER_TYPE)) {
-            source.setTargetServerType(
-                    "preferPrimary"); // the driver would stay on a former primary that is now a standby
-        }
-        if (hosts > 1 && !has(PGProperty.HOST_RECHECK_SECONDS)) {
-            source.setHostRecheckSeconds(
-                    DEFAULT_CONNECT_SECONDS); // it would take a promoted host for a standby for 10 s
+            source.setLoginTimeout(Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
         }
         if (!has(PGProperty.CANCEL_SIGNAL_TIMEOUT)) {
             source.setCancelSignalTimeout(DEFAULT_CONNECT_SECONDS);
@@ -117,17 +117,16 @@ public final class PostgresUrl implements DatabaseUrl {
 
     @Override
     public String server() {
-        String hosts = driverProperties.getProperty("PGHOST", "localhost");
-        String ports = driverProperties.getProperty("PGPORT", "5432");
-        String[] host = hosts.split(",", -1);
-        String[] port = ports.split(",", -1);
-        StringBuilder server = new StringBuilder("PostgreSQL at ");
-        for (int i = 0; i < host.length; i++) {
-            server.append(i == 0 ? "" : ",").append(host[i]).append(':').append(i < port.length ? port[i] : port[0]);
-        }
-        return server.append('/')
-                .append(driverProperties.getProperty("PGDBNAME", ""))
-                .toString();
+        return "PostgreSQL at " + String.join(",", hosts()) + "/" + driverProperties.getProperty("PGDBNAME", "");
+    }
+
+    /** Each with its port. */
+    private List<String> hosts() {
+        String[] hosts = driverProperties.getProperty("PGHOST", "localhost").split(",", -1);
+        String[] ports = driverProperties.getProperty("PGPORT", "5432").split(",", -1);
+        return IntStream.range(0, hosts.length)
+                .mapToObj(i -> hosts[i] + ":" + ports[i < ports.length ? i : 0])
+                .toList();
     }
 
     /** A timeout in the URL, or 0 if the URL has none. The value 0 in the URL means no limit and counts as the maximum. */

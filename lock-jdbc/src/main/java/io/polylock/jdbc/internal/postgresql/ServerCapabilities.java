@@ -23,7 +23,9 @@ final class ServerCapabilities {
     private static final NamedStatement READ = NamedStatement.of(
             """
             SELECT (SELECT pg_catalog.format('%I.%I', nspname, relname)
-                    FROM (SELECT root.oid UNION SELECT relid FROM pg_catalog.pg_partition_tree(root.oid)) AS part (id)
+                    FROM (SELECT root.oid UNION SELECT relid FROM pg_catalog.pg_partition_tree(root.oid)
+                          UNION SELECT refobjid FROM pg_catalog.pg_depend JOIN pg_catalog.pg_rewrite AS rule ON rule.oid = objid
+                          WHERE ev_class = root.oid AND classid = rule.tableoid AND refclassid = root.tableoid) AS part (id)
                     JOIN pg_catalog.pg_class AS each ON each.oid = id
                     JOIN pg_catalog.pg_namespace AS its ON its.oid = relnamespace
                     WHERE each.relkind <> 'p' AND each.relpersistence <> 'p' ORDER BY 1 LIMIT 1) AS unlogged,
@@ -46,7 +48,7 @@ final class ServerCapabilities {
     /**
      * The answer of the server.
      *
-     * @param unlogged the table, or a partition of it, that is empty after a crash
+     * @param unlogged the table, a partition of it or the table of its view, that is empty after a crash
      * @param mayNotify whether the user has the rights that release signals need
      * @param ownerLength the limit of the column {@code owner}, or 0 if it has none
      */

@@ -11,6 +11,6 @@ public interface DatabaseUrl {
     /** The product, hosts and database, for messages. */
     String server();
 
-    /** Creates the backend's own pool, without connecting. */
-    ConnectionSource openPool();
+    /** The settings of the backend's own pool. */
+    ConnectionSource.Plan pool();
 }

@@ -46,19 +46,6 @@ class MySqlOutagesIT {
         Outages.theSecondRequestReachesTheNewPrimary(backend);
     }
 
-    @Test
-    void aUrlWithSeveralHostsFollowsASwitchover() {
-        String url = DATABASE.server()
-                .url()
-                .replace(
-                        "/polylock", "," + Firewall.address(WITHOUT_TLS.server().url()) + "/polylock");
-        LockBackend backend = DATABASE.closeLater(Pool.OWN.open(url, 5)).backend();
-
-        DATABASE.execute("SET GLOBAL read_only = ON");
-
-        Outages.theSecondRequestReachesTheNewPrimary(backend);
-    }
-
     @ParameterizedTest
     @EnumSource(Pool.class)
     void aSilentServerWithTlsCostsOneTimeLimit(Pool pool) {

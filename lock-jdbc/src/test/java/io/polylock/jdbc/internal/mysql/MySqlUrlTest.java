@@ -7,9 +7,9 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** URLs of MySQL and MariaDB, on a class path without their drivers. */
 class MySqlUrlTest {
@@ -45,10 +45,12 @@ class MySqlUrlTest {
                 .hasMessageNotContainingAny("hush", "hu@sh");
     }
 
-    @Test
-    void aPoolThatBalancesTheLoadIsRefused() {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"mysql:loadbalance", "mariadb:load-balance", "mariadb:load-balance-read", "mariadb:failover"})
+    void aPoolThatBalancesTheLoadIsRefused(String mode) {
         try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setJdbcUrl("jdbc:mysql:loadbalance://a,b/shop");
+            pool.setJdbcUrl("jdbc:" + mode + "://a,b/shop");
 
             assertThatThrownBy(() -> JdbcLockBackend.of(pool)).hasMessageContaining("single writer");
         }

@@ -8,10 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.LockManager;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.Pool;
 import io.polylock.servers.PostgresServer;
@@ -46,28 +44,6 @@ class FailoverIT {
 
     @AutoClose
     private final PostgresServer primary = PostgresServer.start();
-
-    @Test
-    void aRunningManagerLeavesAPrimaryThatHasBecomeReadOnly() throws Exception {
-        try (PostgresServer next = PostgresServer.start();
-                LockManager onNext = PatientUrl.manager(next.url() + CREATE);
-                LockManager running =
-                        PatientUrl.manager(primary.url().replace("/polylock", ",127.0.0.1:" + next.port() + "/polylock")
-                                + "&targetServerType=primary" + CREATE);
-                Admin admin = Admin.of(primary)) {
-            running.lock("job").acquire(WAIT).close();
-            admin.run("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
-
-            // each session applies the setting after a moment
-            Eventually.until(WAIT, () -> {
-                try (Lease lease = running.lock("job/" + UUID.randomUUID())
-                        .acquireAsync(WAIT)
-                        .join()) {
-                    return onNext.holder(lease.lockName()).isPresent();
-                }
-            });
-        }
-    }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "&options=-c%20client_min_messages=error%20-c%20synchronous_commit=off"})

@@ -104,6 +104,17 @@ class LockTableIT {
     }
 
     @Test
+    void aViewOfAnUnloggedTableIsRefused() throws SQLException {
+        execute("ALTER TABLE public.polylock RENAME TO volatile; ALTER TABLE public.volatile SET UNLOGGED;"
+                + " CREATE VIEW public.polylock AS TABLE public.volatile");
+        try {
+            assertRefused(() -> backend.tryAcquire(fresh(NAME)), "ALTER TABLE public.volatile SET LOGGED");
+        } finally {
+            execute("DROP TABLE public.volatile CASCADE");
+        }
+    }
+
+    @Test
     void anUnloggedTableIsRefusedUntilItIsCorrected() throws SQLException {
         execute("ALTER TABLE public.polylock SET UNLOGGED");
         assertRefused(

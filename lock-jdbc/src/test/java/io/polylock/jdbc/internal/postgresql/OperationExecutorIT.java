@@ -7,13 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.Internals;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,8 +35,7 @@ class OperationExecutorIT {
         LockTable table = LockTable.of("polylock");
         PostgresErrors errors = new PostgresErrors(table, "PostgreSQL");
         executor = new OperationExecutor(
-                ConnectionSource.ofBackend(pool, pool, Optional::empty, () -> true),
-                new PostgresDialect(errors, new ServerCapabilities(table, errors), table));
+                Internals.asOwn(pool), new PostgresDialect(errors, new ServerCapabilities(table, errors), table));
     }
 
     @AfterEach

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.ManagerOptions;
+import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.RetryingDataSource;
 import io.polylock.servers.LogCapture;
 import io.polylock.spi.BackendUrl;
@@ -35,7 +36,7 @@ class PostgresUrlTest {
     })
     void readsUserAndPassword(String url, String user, String password, String server) {
         PostgresUrl read = read(url);
-        PGSimpleDataSource connections = (PGSimpleDataSource) read.connections();
+        PGSimpleDataSource connections = firstHost(read);
         assertThat(connections.getUser()).isEqualTo(user);
         assertThat(connections.getPassword()).isEqualTo(password);
         assertThat(read.server()).isEqualTo(server);
@@ -81,9 +82,8 @@ class PostgresUrlTest {
         "?connectTimeout=0&loginTimeout=0, 0, 0"
     })
     void timeoutsOfTheUrlApply(String options, int connect, int login) throws Exception {
-        PGSimpleDataSource connections =
-                (PGSimpleDataSource) read("jdbc:postgresql://db/shop" + options).connections();
-        new RetryingDataSource(connections, opened -> opened).setLoginTimeout(7); // HikariCP calls this
+        PGSimpleDataSource connections = firstHost(read("jdbc:postgresql://db/shop" + options));
+        new RetryingDataSource(connections::getConnection, opened -> opened).setLoginTimeout(7); // HikariCP calls this
         assertThat(connections.getConnectTimeout()).isEqualTo(connect);
         assertThat(connections.getLoginTimeout()).isEqualTo(login);
     }
@@ -92,10 +92,12 @@ class PostgresUrlTest {
     void theDriverDoesNotGetTheOptionsOfPolylock() {
         PostgresUrl read =
                 read("jdbc:postgresql://db/shop?polylock.pool=3&ApplicationName=mine&polylock.table=ops.locks");
-        assertThat(((PGSimpleDataSource) read.connections()).getURL())
-                .contains("ApplicationName=mine")
-                .doesNotContain("polylock");
+        assertThat(firstHost(read).getURL()).contains("ApplicationName=mine").doesNotContain("polylock");
         assertThat(read.common().settings().table()).hasToString("ops.locks");
+    }
+
+    private static PGSimpleDataSource firstHost(PostgresUrl url) {
+        return (PGSimpleDataSource) url.pool().hosts().values().iterator().next();
     }
 
     private static PostgresUrl read(String url) {
@@ -105,18 +107,18 @@ class PostgresUrlTest {
     /** HikariCP would otherwise read it once, and return no connection for ever if that one answer is late. */
     @Test
     void thePoolDoesNotDependOnTheFirstAnswerForItsIsolationLevel() {
-        try (HikariDataSource pool = (HikariDataSource)
-                read("jdbc:postgresql://localhost/orders").openPool().forOperations()) {
+        try (HikariDataSource pool = (HikariDataSource) ConnectionSource.openPool(
+                        read("jdbc:postgresql://localhost/orders").pool())
+                .forOperations()) {
             assertThat(pool.getTransactionIsolation()).isEqualTo("TRANSACTION_READ_COMMITTED");
         }
     }
 
     @Test
     void aHostThatIsOffLeavesTimeForTheNextOne() {
-        PGSimpleDataSource source =
-                (PGSimpleDataSource) new PostgresUrl(BackendUrl.parse("jdbc:postgresql://a,b/db")).connections();
+        PGSimpleDataSource source = firstHost(read("jdbc:postgresql://a,b/db"));
 
         assertThat(Duration.ofSeconds(source.getConnectTimeout())).isLessThan(ManagerOptions.DEFAULTS.answerWithin());
-        assertThat(source.getLoginTimeout()).isGreaterThan(2 * source.getConnectTimeout());
+        assertThat(source.getServerNames()).containsExactly("a");
     }
 }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What a server in a list of hosts reports about itself.
+ *
+ * @param server equal for two hosts that lead to the same server, such as two proxies
+ * @param cluster equal for servers that reject each other's conflicting writes
+ * @param startSeconds the time at which the server was started, give or take a second
+ * @param timeline grows with each promotion; 0 if the database has no such number
+ * @param clock the reading of the server's clock
+ */
+public record Node(Role role, String server, Optional<String> cluster, long startSeconds, long timeline, Clock clock) {
+
+    public enum Role {
+        /** Can commit. */
+        WRITER,
+        /** Rejects writes, or lets them wait: a replica, or a node that its cluster has not synchronised. */
+        FOLLOWER,
+        /** Would commit without its cluster, or never finish a commit. */
+        DETACHED
+    }
+
+    /** Asks the server of a connection. Needs no rights. */
+    public interface Reader {
+        Node read(Connection connection) throws SQLException;
+    }
+
+    /** The least and the greatest possible lead of a server's clock over {@link System#nanoTime}. */
+    public record Clock(Duration leastLead, Duration greatestLead) {
+
+        /** To be called when the answer with the time has arrived. */
+        public static Clock read(long askedNanos, long epochMicros) {
+            Duration time = Duration.ofNanos(epochMicros * 1_000);
+            return new Clock(time.minusNanos(System.nanoTime()), time.minusNanos(askedNanos));
+        }
+
+        /** The time by which this clock is certainly ahead of another. Negative if it may not be. */
+        Duration leadOver(Clock other) {
+            return leastLead.minus(other.greatestLead);
+        }
+    }
+
+    /** Whether both have the same locks at all times. */
+    boolean sharesDataWith(Node other) {
+        return server.equals(other.server) || (cluster.isPresent() && cluster.equals(other.cluster));
+    }
+}

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.connection;
+
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.connection.Hosts.Contact;
+import io.polylock.jdbc.internal.connection.Hosts.Survey;
+import io.polylock.jdbc.internal.connection.Node.Role;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Leads all connections of a backend to one of several hosts. The drivers would choose a host for each connection. Thread-safe.
+ *
+ * <ol>
+ *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
+ *   <li>Each new connection asks its server whether it still can commit.
+ *   <li>If it cannot, or has left a statement without an answer, the next host that the {@link Succession} permits becomes the writer.
+ *       All connections to the former one are closed.
+ *   <li>The hosts outside a cluster are asked every few seconds, so that a promotion can be told from a restart.
+ * </ol>
+ */
+final class SingleWriter implements Connector {
+
+    /** Less than the drift of the default TTL. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
+
+    private final Hosts hosts;
+    private final Runnable evictConnections;
+    private final ScheduledExecutorService watcher = DaemonThreads.timer("polylock-jdbc-hosts");
+    private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
+    private volatile Optional<Succession> writer = Optional.empty();
+    private volatile long chosenNanos = System.nanoTime();
+    private volatile boolean doubted;
+
+    SingleWriter(Hosts hosts, Runnable evictConnections) {
+        this.hosts = hosts;
+        this.evictConnections = evictConnections;
+    }
+
+    /** Without a writer, returns a connection to a follower, whose errors tell the cause. */
+    @Override
+    public synchronized Connection open() throws SQLException {
+        if (writer.isEmpty()) {
+            Survey survey = hosts.survey(hosts.names());
+            if (!moveToFirst(withRole(Role.WRITER, survey), survey)) {
+                String follower =
+                        withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
+                return keep(hosts.contact(follower), Role.FOLLOWER);
+            }
+        } else if (doubted) {
+            var unused = moveOn();
+        }
+        Contact contact;
+        try {
+            contact = hosts.contact(writer.orElseThrow().host());
+        } catch (SQLException unreachable) {
+            if (!moveOn()) {
+                throw unreachable;
+            }
+            return openOnWriter();
+        }
+        if (writer.orElseThrow().confirm(contact.node()) == Role.WRITER) {
+            return keep(contact, Role.WRITER);
+        }
+        BorrowedConnection.abort(contact.connection());
+        var unused = moveOn();
+        return openOnWriter();
+    }
+
+    /** Reports a statement without an answer. One that was sent to a former writer says nothing about this one. */
+    void doubt(long sentNanos) {
+        if (sentNanos - chosenNanos > 0) {
+            doubted = true;
+        }
+    }
+
+    void close() {
+        watcher.shutdownNow();
+    }
+
+    private Connection openOnWriter() throws SQLException {
+        Contact contact = hosts.contact(writer.orElseThrow().host());
+        return keep(contact, writer.orElseThrow().confirm(contact.node()));
+    }
+
+    private Connection keep(Contact contact, Role role) throws SQLException {
+        if (role == Role.DETACHED) {
+            BorrowedConnection.abort(contact.connection());
+            throw noWriter();
+        }
+        opened.add(contact.connection());
+        return contact.connection();
+    }
+
+    private boolean moveOn() throws SQLException {
+        doubted = false;
+        Survey survey = hosts.survey(writer.orElseThrow().others());
+        return moveToFirst(writer.orElseThrow().successors(survey), survey);
+    }
+
+    /** Returns false if there is no candidate. */
+    private boolean moveToFirst(List<String> candidates, Survey survey) throws SQLException {
+        if (candidates.isEmpty()) {
+            return false;
+        }
+        for (String one : candidates) {
+            for (String other : candidates) {
+                requireAgreement(one, other, survey);
+            }
+        }
+        Succession next = new Succession(candidates.get(0), hosts.names(), survey);
+        writer.ifPresent(former ->
+                SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
+        writer = Optional.of(next);
+        chosenNanos = System.nanoTime();
+        doubted = false;
+        closeOpened();
+        watch(next);
+        return true;
+    }
+
+    private static void requireAgreement(String one, String other, Survey survey) throws SQLException {
+        if (!survey.node(one).sharesDataWith(survey.node(other))) {
+            throw ConnectionErrors.unsafeSetup(
+                    "has two writable hosts that are not one cluster, " + one + " and " + other
+                            + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
+        }
+        Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
+        if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
+            throw ConnectionErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis()
+                    + " ms ahead of " + other + ", so it would end leases early; synchronise the clocks");
+        }
+    }
+
+    /** Also ends the statements that still run on the former writer. Uses another thread, because TLS waits for the server. */
+    private void closeOpened() {
+        List<Connection> former = List.copyOf(opened);
+        opened.clear();
+        evictConnections.run();
+        former.forEach(connection -> DaemonThreads.create("polylock-jdbc-abort", () -> DriverSocket.close(connection))
+                .start());
+    }
+
+    private void watch(Succession succession) {
+        if (writer.orElseThrow() == succession && !succession.watched().isEmpty() && !watcher.isShutdown()) {
+            Runnable look = () -> {
+                var unused = succession.successors(hosts.survey(succession.watched()));
+                watch(succession);
+            };
+            var unused = watcher.schedule(look, succession.watchInterval().toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private List<String> withRole(Role role, Survey survey) {
+        return hosts.names().stream().filter(host -> survey.has(host, role)).toList();
+    }
+
+    /** Prefers the error of a server, such as a refused login, to that of a host that is off. */
+    private SQLException failureOf(Survey survey) {
+        return hosts.names().stream()
+                .map(survey.failures()::get)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparing(
+                        failure -> String.valueOf(failure.getSQLState()).startsWith("08")))
+                .orElseGet(SingleWriter::noWriter);
+    }
+
+    private static SQLException noWriter() {
+        return new SQLException("no host that has the locks can commit; does the cluster have a majority?", "08004");
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.jdbc.internal.connection.Node;
+import io.polylock.jdbc.internal.connection.Node.Role;
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reads the role of a server. It uses SHOW, which a node of Galera also answers without its cluster. */
+final class MySqlNode {
+
+    private static final String VARIABLES =
+            """
+            SHOW VARIABLES WHERE Variable_name IN ('timestamp', 'read_only', 'hostname', 'port', 'server_id', 'server_uuid', 'server_uid',
+            'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name')""";
+
+    private static final String STATUS =
+            "SHOW GLOBAL STATUS WHERE Variable_name IN ('Uptime', 'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_local_state')";
+
+    private static final String SYNCED = "4";
+
+    /** The error of a function of Group Replication on a member that is not online, or has no majority. */
+    private static final int FUNCTION_REFUSED = 1123;
+
+    private MySqlNode() {}
+
+    static Node read(Connection connection) throws SQLException {
+        long asked = System.nanoTime();
+        Map<String, String> values = show(connection, VARIABLES);
+        long micros = new BigDecimal(values.getOrDefault("timestamp", "0"))
+                .movePointRight(6)
+                .longValue();
+        Node.Clock clock = Node.Clock.read(asked, micros);
+        values.putAll(show(connection, STATUS));
+        long start = micros / 1_000_000 - Long.parseLong(values.getOrDefault("uptime", "0"));
+        String server = Stream.of("hostname", "port", "server_id", "server_uuid", "server_uid")
+                .map(name -> values.getOrDefault(name, ""))
+                .collect(Collectors.joining(" "));
+        Role role = "OFF".equals(values.get("read_only")) ? Role.WRITER : Role.FOLLOWER;
+        Optional<String> cluster =
+                Optional.ofNullable(values.get("group_replication_group_name")).filter(name -> !name.isEmpty());
+        if (cluster.isPresent() && role == Role.WRITER && !hasMajority(connection)) {
+            role = Role.DETACHED;
+        } else if ("ON".equals(values.get("wsrep_on"))) {
+            cluster = Optional.ofNullable(values.get("wsrep_cluster_state_uuid"));
+            boolean canCommit = "ON".equals(values.get("wsrep_ready"))
+                    && SYNCED.equals(values.get("wsrep_local_state"))
+                    && "NONE".equals(values.get("wsrep_reject_queries"));
+            role = canCommit ? role : Role.FOLLOWER;
+        }
+        return new Node(role, server, cluster, start, 0, clock);
+    }
+
+    static boolean isGalera(Connection connection) throws SQLException {
+        return show(connection, "SHOW GLOBAL VARIABLES LIKE 'wsrep_on'").containsValue("ON");
+    }
+
+    /** The table of members would need a right. */
+    private static boolean hasMajority(Connection connection) throws SQLException {
+        try {
+            MySqlSession.execute(connection, "SELECT group_replication_get_communication_protocol()");
+            return true;
+        } catch (SQLException e) {
+            if (e.getErrorCode() == FUNCTION_REFUSED) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    static Map<String, String> show(Connection connection, String command) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(command)) {
+            Map<String, String> values = new HashMap<>();
+            while (rows.next()) {
+                values.put(rows.getString(1).toLowerCase(Locale.ROOT), rows.getString(2));
+            }
+            return values;
+        }
+    }
+}

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import static io.polylock.servers.testing.TestRequests.failure;
+import static io.polylock.servers.testing.TestRequests.granted;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.util.DriverDataSource;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.function.Executable;
+
+/** What a backend must do with a URL that lists two hosts, on every database. The servers do not replicate, so a lock shows its server. */
+public final class HostListScenarios {
+
+    private static final Duration LIMIT = Duration.ofSeconds(3);
+
+    private final Server first;
+    private final Server second;
+    private final String url;
+
+    /** A server that is writable at first. */
+    public interface Server extends AutoCloseable {
+
+        String url();
+
+        /** Returns when new sessions are read-only. */
+        void demote();
+
+        void promote();
+
+        void kill();
+
+        /** Starts a killed server, which is then writable. */
+        void restart();
+
+        @Override
+        void close();
+    }
+
+    /** Starts a server. */
+    public interface Servers {
+        Server start();
+    }
+
+    private interface Scenario {
+        void run(HostListScenarios on) throws IOException;
+    }
+
+    private HostListScenarios(Server first, Server second) {
+        this.first = first;
+        this.second = second;
+        this.url = listOf(first.url(), second.url());
+        Stream.of(first, second)
+                .forEach(server -> Pool.OWN.open(server.url(), 1).close());
+    }
+
+    public static Stream<DynamicTest> on(Servers servers) {
+        return Stream.of(
+                test("two writable hosts are refused", servers, HostListScenarios::refusesTwoWriters),
+                test("two proxies of one server", servers, HostListScenarios::acceptsTwoWaysToOneServer),
+                test("a data source with a list is refused", servers, HostListScenarios::refusesAnotherDataSource),
+                test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
+                test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
+                test("demoted primary that restarts writable", servers, HostListScenarios::avoidsARestartedFollower));
+    }
+
+    private static DynamicTest test(String name, Servers servers, Scenario scenario) {
+        Executable run = () -> {
+            try (Server first = servers.start();
+                    Server second = servers.start()) {
+                scenario.run(new HostListScenarios(first, second));
+            }
+        };
+        return DynamicTest.dynamicTest(name, run);
+    }
+
+    private static String listOf(String url, String other) {
+        return url.replace(Firewall.address(url), Firewall.address(url) + "," + Firewall.address(other));
+    }
+
+    private void refusesTwoWriters() {
+        Outages.isRefused(url, "two writable hosts that are not one cluster");
+    }
+
+    private void acceptsTwoWaysToOneServer() throws IOException {
+        try (Firewall one = new Firewall(first.url());
+                Firewall other = new Firewall(first.url());
+                Pool.Client client = Pool.OWN.open(listOf(one.url(), other.url()), 2)) {
+            one.cut();
+
+            assertGrantsOn(first, client);
+        }
+    }
+
+    private void refusesAnotherDataSource() {
+        try (LockBackend backend = JdbcLockBackend.of(new DriverDataSource(url, null, new Properties(), null, null))) {
+            LockBackendException failure = failure(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
+
+            assertThat(failure).hasMessageContaining("chooses among several hosts");
+            assertThat(failure.outcome()).isEqualTo(Outcome.REFUSED);
+        }
+    }
+
+    private void avoidsAFormerPrimary(Pool pool) {
+        second.demote();
+        try (Pool.Client client = pool.open(url, 2)) {
+            first.kill();
+            second.promote();
+            assertGrantsOn(second, client);
+
+            first.restart();
+            assertStaysAwayFromTheFirst(client);
+
+            first.demote();
+            assertGrantsNothing(client);
+            first.promote();
+            assertGrantsOn(first, client);
+        }
+    }
+
+    private void avoidsARestartedFollower() {
+        Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
+        second.demote();
+        try (Pool.Client client = Pool.OWN.open(url, 2)) {
+            first.demote();
+            second.promote();
+            Eventually.until(Outages.PATIENCE, () -> isGrantedOn(second, client) && longAfterTheStart.hasPassed());
+
+            first.kill();
+            first.restart();
+
+            assertStaysAwayFromTheFirst(client);
+        }
+    }
+
+    /** Connector/J would return to the first host after 50 statements, and each driver with its next connection. */
+    private void assertStaysAwayFromTheFirst(Pool.Client client) {
+        for (int i = 0; i < 60; i++) {
+            var unused = granted(client.backend(), Outages.unused(Outages.PATIENCE));
+        }
+        assertGrantsOn(second, client);
+        second.kill();
+        assertGrantsNothing(client);
+    }
+
+    private static void assertGrantsNothing(Pool.Client client) {
+        for (int i = 0; i < 2; i++) {
+            var unused = failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT)));
+        }
+    }
+
+    private static void assertGrantsOn(Server server, Pool.Client client) {
+        assertThat(isGrantedOn(server, client))
+                .as("granted on " + Firewall.address(server.url()))
+                .isTrue();
+    }
+
+    private static boolean isGrantedOn(Server server, Pool.Client client) {
+        LockRequest request = Outages.unused(Outages.PATIENCE);
+        var unused = granted(client.backend(), request);
+        try (Pool.Client direct = Pool.OWN.open(server.url(), 1)) {
+            return direct.backend().release(request) == Ownership.HELD;
+        }
+    }
+}
