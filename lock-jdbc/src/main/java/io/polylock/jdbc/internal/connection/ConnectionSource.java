@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import javax.sql.DataSource;
@@ -77,17 +76,14 @@ public record ConnectionSource(
     private static ConnectionSource openPool(Plan plan, Function<DataSource, Connector> login) {
         Map<String, Connector> hosts = new LinkedHashMap<>();
         plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
-        AtomicReference<Runnable> eviction = new AtomicReference<>(() -> {});
-        Optional<SingleWriter> writer = hosts.size() == 1
-                ? Optional.empty()
-                : Optional.of(new SingleWriter(
-                        new Hosts(hosts, plan.nodes), () -> eviction.get().run()));
+        Optional<SingleWriter> writer =
+                hosts.size() == 1 ? Optional.empty() : Optional.of(new SingleWriter(new Hosts(hosts, plan.nodes)));
         Connector connector =
                 writer.isPresent() ? writer.get() : hosts.values().iterator().next();
         RetryingDataSource retrying = new RetryingDataSource(connector, plan.setup);
         HikariDataSource pool = start(plan.config, retrying);
         PoolState state = PoolState.of(pool, retrying::failure, retrying::closesAtOnce);
-        eviction.set(state::replaceConnections);
+        writer.ifPresent(present -> present.onMove(state::replaceConnections));
         return new ConnectionSource(
                 pool,
                 state,

@@ -37,16 +37,20 @@ final class SingleWriter implements Connector {
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
 
     private final Hosts hosts;
-    private final Runnable evictConnections;
     private final ScheduledExecutorService watcher = DaemonThreads.timer("polylock-jdbc-hosts");
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
     private volatile Optional<Succession> writer = Optional.empty();
     private volatile long chosenNanos = System.nanoTime();
     private volatile boolean doubted;
+    private volatile Runnable evictConnections = () -> {};
 
-    SingleWriter(Hosts hosts, Runnable evictConnections) {
+    SingleWriter(Hosts hosts) {
         this.hosts = hosts;
-        this.evictConnections = evictConnections;
+    }
+
+    /** A separate method, because the pool is created after this object. */
+    void onMove(Runnable eviction) {
+        evictConnections = eviction;
     }
 
     /** Without a writer, returns a connection to a follower, whose errors tell the cause. */
