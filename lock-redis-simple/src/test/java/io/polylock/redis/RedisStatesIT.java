@@ -180,6 +180,17 @@ class RedisStatesIT {
         }
     }
 
+    @Test
+    void aReplicaThatAcceptsWritesIsRefused() {
+        try (RedisServer master = RedisServer.start();
+                RedisServer replica = RedisServer.start(RedisServerOptions.DEFAULTS
+                        .withConfigLine("replicaof " + master.host() + " " + master.port())
+                        .withConfigLine("replica-read-only no"));
+                LockBackend backend = open(replica.url())) {
+            assertThat(failure(() -> backend.tryAcquire(fresh(NAME)))).hasMessageContaining("connect to the master");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
         "10mb, allkeys-lru, 1",

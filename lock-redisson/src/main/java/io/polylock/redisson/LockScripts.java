@@ -153,7 +153,7 @@ final class LockScripts {
 
     /**
      * Counts the replicas if the backend wants it, and defines a function that adds their number to the reply. A grant or renewal
-     * reads the number before its first write. It is negative if the server does not permit INFO.
+     * reads the number before its first write. It is negative if the server does not permit INFO. Fails on a writable replica.
      */
     static final String COUNT_REPLICAS =
             """
@@ -161,6 +161,9 @@ final class LockScripts {
             if ARGV[#ARGV] == 'WITH_REPLICAS' then
               local facts = redis.pcall('info', 'replication')
               replicas = type(facts) == 'string' and tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1
+              if replicas >= 0 and string.find(facts, 'slave_read_only:0', 1, true) then
+                return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
+              end
             end
             local function with_replicas(answer)
               return replicas and {answer, replicas} or answer

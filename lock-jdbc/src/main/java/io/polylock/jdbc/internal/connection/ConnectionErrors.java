@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.connection;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidatorException;
@@ -27,6 +28,9 @@ public final class ConnectionErrors {
 
     /** The message of Spring's {@code AbstractRoutingDataSource} on a thread for which it has no target. */
     private static final String NO_ROUTE = "Cannot determine target DataSource";
+
+    private static final String LAG =
+            "; if its commits wait for a replica that lags, raise the time limit of requests (ManagerOptions.withAnswerWithin)";
 
     private static final String OWN_THREADS =
             "; the backend connects on its own threads, so if the data source selects a database by the"
@@ -94,7 +98,11 @@ public final class ConnectionErrors {
     public LockBackendException unknown(String message, Throwable failure) {
         return new LockBackendException(
                 Outcome.UNKNOWN,
-                server + " " + message + reason(failure) + "; whether the request was applied is unknown",
+                server + " " + message + reason(failure) + "; whether the request was applied is unknown"
+                        + (innermost(failure, SocketTimeoutException.class::isInstance)
+                                        .isPresent()
+                                ? LAG
+                                : ""),
                 failure);
     }
 
@@ -105,7 +113,7 @@ public final class ConnectionErrors {
 
     public LockBackendException noAnswer() {
         return new LockBackendException(
-                Outcome.UNKNOWN, server + " did not answer in time; whether the request was applied is unknown");
+                Outcome.UNKNOWN, server + " did not answer in time; whether the request was applied is unknown" + LAG);
     }
 
     public LockBackendException poolExhausted() {
@@ -134,7 +142,7 @@ public final class ConnectionErrors {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
                 "no connection to " + server + " became free in time, because it has not finished " + statements
-                        + " earlier statements; do its commits wait for a replica?");
+                        + " earlier statements" + LAG);
     }
 
     /**

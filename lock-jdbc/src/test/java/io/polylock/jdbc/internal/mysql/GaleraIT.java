@@ -125,12 +125,12 @@ class GaleraIT {
             var unused = granted(client.backend(), held);
 
             firewall.dropSilently();
-            var unanswered = failure(() -> client.backend().renew(held));
+            failure(() -> client.backend().renew(held));
 
             assertThat(answered(() -> client.backend().renew(held))).isEqualTo(Ownership.HELD);
             long commits = localCommits();
             cluster.nodes().get(1).terminateConnections();
-            var again = granted(client.backend(), Outages.unused(USUAL_LIMIT));
+            granted(client.backend(), Outages.unused(USUAL_LIMIT));
             assertThat(localCommits()).isEqualTo(commits);
         }
     }

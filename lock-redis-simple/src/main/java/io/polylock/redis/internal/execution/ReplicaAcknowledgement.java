@@ -52,7 +52,10 @@ public record ReplicaAcknowledgement(int count, Duration within) {
                     Outcome.UNKNOWN, place + " applied it, but does not wait for replicas: " + e.getMessage(), e);
         }
         if (!(reply instanceof Long acknowledged && acknowledged >= count)) {
-            throw unknown(place, reply + " of " + count + " replicas acknowledged it within " + millis + " ms");
+            throw unknown(
+                    place,
+                    reply + " of " + count + " replicas acknowledged it within " + millis
+                            + " ms (if they lag, raise replicasWithin and the time limit of requests)");
         }
     }
 

@@ -20,7 +20,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Reads the version and the eviction policy of a server before the first script, by one INFO. Locks need Redis 6.2. If the server
+ * Reads the version, the role and the eviction policy of a server before the first script, by one INFO. Locks need Redis 6.2. If the server
  * has a memory limit, every policy except noeviction may delete a lock that is held, because the key of a lock has a TTL.
  * Thread-safe.
  */
@@ -35,7 +35,7 @@ public final class ServerCheck {
 
     private final AtomicBoolean done = new AtomicBoolean();
 
-    /** Returns true until one check has ended. A server that is too old is checked again before each script. */
+    /** Returns true until one check has ended. A server that is refused is checked again before each script. */
     public boolean isPending() {
         return !done.get();
     }
@@ -43,7 +43,7 @@ public final class ServerCheck {
     /**
      * Checks the server.
      *
-     * @throws LockBackendException if the server is too old, or expects TLS on a connection without TLS
+     * @throws LockBackendException if the server is too old or a writable replica, or expects TLS on a connection without TLS
      */
     public void run(ConnectionPool pool, Deadline deadline) {
         RedisConnection connection = pool.borrow(deadline);
@@ -84,6 +84,11 @@ public final class ServerCheck {
             throw new LockBackendException(
                     Outcome.REFUSED,
                     place + " is Redis " + version.group(1) + ", which is too old: locks need Redis 6.2 or later");
+        }
+        if (info.contains("slave_read_only:0")) {
+            throw new LockBackendException(
+                    Outcome.REFUSED,
+                    place + " is a replica that accepts writes, which its master does not get; connect to the master");
         }
         Matcher eviction = EVICTION.matcher(info);
         if (done.compareAndSet(false, true) && MEMORY_LIMIT.matcher(info).find() && eviction.find()) {
