@@ -2,6 +2,7 @@
 package io.polylock.operations;
 
 import io.polylock.servers.MongoReplicaSet;
+import java.time.Duration;
 
 /** A MongoDB replica set of three nodes, and the procedures of its manual. */
 final class MongoDeployment implements Deployment {
@@ -32,6 +33,14 @@ final class MongoDeployment implements Deployment {
             trial.forbidGrantsToSeparateClient();
             trial.openClient();
         });
+    }
+
+    /** Each write takes longer than the default time limit of a request. */
+    void lag(Trial trial, Duration length) {
+        servers.delaySecondaries(Duration.ofSeconds(4));
+        trial.openClient();
+        Trial.take(length);
+        servers.delaySecondaries(Duration.ZERO);
     }
 
     void restartOneByOne(Trial trial) {
