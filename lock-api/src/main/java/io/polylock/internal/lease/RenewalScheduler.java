@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #schedule} adds a lease to a batch of leases with similar TTLs that are due at about the same time.
  *   <li>When the batch is due, the timer passes the leases of each server to a {@link RenewalQueue} of that server.
  *   <li>{@link LeaseRenewer} sends the renewals with a long time limit, in one request for several leases if the store can do that.
- *   <li>A lease without an answer after the usual time limit gets further renewals with that limit, on other threads.
+ *   <li>A lease without an answer after the usual time limit gets further renewals with that limit, on other threads. So does a lease
+ *       that has waited in its queue for half of its remaining time. Not earlier, because a slow database would keep its row locked.
  *   <li>A renewed lease is scheduled again. After a failure a lease is scheduled sooner, until its validity ends.
  * </ol>
  *
@@ -174,17 +176,22 @@ public final class RenewalScheduler {
                                 awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL, absent -> new ArrayList<>())
                         .add(lease);
             }
-            scheduleNextAttempt(byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()), key);
+            scheduleNextAttempt(
+                    byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()),
+                    key.maxSize,
+                    lease -> lease.remainingNanos() / 2);
             byTimeLimit.forEach(
                     (timeLimit, leases) -> startRequests(queue(server, key, leases.get(0), timeLimit), leases));
         });
     }
 
     /** Plans the attempt that follows if there is no answer in time. An answer replaces it. */
-    private void scheduleNextAttempt(List<ActiveLease> leases, BatchKey key) {
-        long overdue = clock.nanoTime() + Math.min(1L << key.intervalMagnitude, leaseRenewer.longestTimeLimitNanos());
-        BatchKey next = new BatchKey(key.intervalMagnitude, overdue, Math.max(1, key.maxSize / SPLIT));
-        leases.forEach(lease -> scheduleWith(lease, next));
+    private void scheduleNextAttempt(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> delay) {
+        leases.stream().mapToLong(delay).min().ifPresent(nanos -> {
+            int magnitude = magnitude(leaseRenewer.intervalNanos(leases.get(0)));
+            BatchKey next = new BatchKey(magnitude, clock.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
+            leases.forEach(lease -> scheduleWith(lease, next));
+        });
     }
 
     private synchronized List<ActiveLease> takeBatch(BatchKey key) {
@@ -262,6 +269,12 @@ public final class RenewalScheduler {
 
     private void renewGroup(List<ActiveLease> leases, int maxBatch, TimeLimit timeLimit) {
         try {
+            if (timeLimit == TimeLimit.LONG) {
+                scheduleNextAttempt(
+                        leases,
+                        maxBatch,
+                        lease -> Math.min(leaseRenewer.timeLimitNanos(lease), lease.remainingNanos() / 3));
+            }
             LeaseRenewer.Report report = leaseRenewer.renew(leases, timeLimit);
             report.renewed().forEach(this::schedule);
             report.failure()

@@ -15,7 +15,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -43,8 +42,7 @@ final class AbandonedStatements implements AutoCloseable {
 
     private final ConnectionTemplate connections;
     private final Dialect dialect;
-    private final Semaphore permits;
-    private final Collection<Statement> unchecked = new ConcurrentLinkedQueue<>();
+    private final Collection<Kept> unchecked = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicInteger checks = new AtomicInteger();
     private final ExecutorService workers = DaemonThreads.onDemand("polylock-jdbc-abandoned");
@@ -52,7 +50,7 @@ final class AbandonedStatements implements AutoCloseable {
             new ScheduledThreadPoolExecutor(1, task -> DaemonThreads.create("polylock-jdbc-abandoned", task));
 
     /** The statements that the server was running at the last check. */
-    private volatile List<Statement> stalled = List.of();
+    private volatile List<Kept> stalled = List.of();
 
     /**
      * A statement that got no answer. The times are values of {@link System#nanoTime}.
@@ -71,17 +69,26 @@ final class AbandonedStatements implements AutoCloseable {
         }
     }
 
-    AbandonedStatements(ConnectionTemplate connections, Dialect dialect, Semaphore permits) {
+    private record Kept(Statement statement, Runnable giveBack) {}
+
+    AbandonedStatements(ConnectionTemplate connections, Dialect dialect) {
         this.connections = connections;
         this.dialect = dialect;
-        this.permits = permits;
         checker.setKeepAliveTime(1, TimeUnit.SECONDS);
         checker.allowCoreThreadTimeOut(true);
     }
 
-    /** Wraps a permit that was taken from the semaphore. */
-    ConnectionPermit permit() {
-        return new ConnectionPermit(abandoned -> abandoned.ifPresentOrElse(this::add, permits::release));
+    /**
+     * Wraps the permits of one operation.
+     *
+     * @param ofConnection returns a permit when the operation ends
+     * @param ofSession returns a permit when the server has also ended its statement
+     */
+    ConnectionPermit permit(Runnable ofConnection, Runnable ofSession) {
+        return new ConnectionPermit(abandoned -> {
+            ofConnection.run();
+            abandoned.ifPresentOrElse(statement -> add(statement, ofSession), ofSession);
+        });
     }
 
     /** The number of statements that the server was running at the last check. */
@@ -95,8 +102,8 @@ final class AbandonedStatements implements AutoCloseable {
         workers.shutdownNow();
     }
 
-    private void add(Statement statement) {
-        unchecked.add(statement);
+    void add(Statement statement, Runnable giveBack) {
+        unchecked.add(new Kept(statement, giveBack));
         schedule(0);
     }
 
@@ -105,7 +112,7 @@ final class AbandonedStatements implements AutoCloseable {
             try {
                 var unused = checker.schedule(this::checkAndSchedule, delayMillis, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-                permits.release(takeAll().size());
+                takeAll().forEach(kept -> kept.giveBack.run());
                 stalled = List.of();
                 isScheduled.set(false);
             }
@@ -113,7 +120,7 @@ final class AbandonedStatements implements AutoCloseable {
     }
 
     private void checkAndSchedule() {
-        List<Statement> all = takeAll();
+        List<Kept> all = takeAll();
         try {
             stalled = checkInTime(all);
         } catch (InterruptedException closed) {
@@ -121,7 +128,7 @@ final class AbandonedStatements implements AutoCloseable {
         } catch (ExecutionException | TimeoutException | RuntimeException e) {
             SafeLog.log(Level.DEBUG, "the server did not tell whether it still runs abandoned statements", e);
         } finally {
-            permits.release(all.size() - stalled.size());
+            all.stream().filter(ended -> !stalled.contains(ended)).forEach(ended -> ended.giveBack.run());
             boolean isStalled = !stalled.isEmpty();
             isScheduled.set(false);
             if (isStalled || !unchecked.isEmpty()) {
@@ -131,12 +138,12 @@ final class AbandonedStatements implements AutoCloseable {
     }
 
     /** Uses another thread, because an application's data source may block for ever. */
-    private List<Statement> checkInTime(List<Statement> statements)
+    private List<Kept> checkInTime(List<Kept> statements)
             throws ExecutionException, InterruptedException, TimeoutException {
         if (checks.get() >= MOST_CHECKS) {
             throw new IllegalStateException("the data source has returned no connection for the earlier checks");
         }
-        Future<List<Statement>> running = workers.submit(() -> {
+        Future<List<Kept>> running = workers.submit(() -> {
             checks.incrementAndGet();
             try {
                 return stillRunning(statements);
@@ -147,19 +154,19 @@ final class AbandonedStatements implements AutoCloseable {
         return running.get(CHECK_TIME_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private List<Statement> takeAll() {
-        List<Statement> added = List.copyOf(unchecked);
+    private List<Kept> takeAll() {
+        List<Kept> added = List.copyOf(unchecked);
         added.forEach(unchecked::remove);
         return Stream.concat(stalled.stream(), added.stream()).toList();
     }
 
-    private List<Statement> stillRunning(List<Statement> statements) {
-        OperationExecutor.Operation<List<Statement>> check = (connection, deadline) -> {
+    private List<Kept> stillRunning(List<Kept> statements) {
+        OperationExecutor.Operation<List<Kept>> check = (connection, deadline) -> {
             long asked = System.nanoTime();
             List<RunningStatement> running = dialect.runningStatements(connection);
             long answered = System.nanoTime();
             return statements.stream()
-                    .filter(statement -> running.stream().anyMatch(each -> statement.mayBe(each, asked, answered)))
+                    .filter(kept -> running.stream().anyMatch(each -> kept.statement.mayBe(each, asked, answered)))
                     .toList();
         };
         return connections.runOnWorker(

@@ -148,6 +148,12 @@ final class ConnectionTemplate {
         }
     }
 
+    /** Lets the own pool open new connections, which may reach another server. */
+    void reportNoAnswer(long sentNanos) {
+        source.onNoAnswer().accept(sentNanos);
+        source.pool().replaceConnections();
+    }
+
     /** Validates each connection before use for the next 10 s. */
     void validateConnections() {
         validating.set();
@@ -294,8 +300,7 @@ final class ConnectionTemplate {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
                 if (longWait.hasPassed()) {
-                    source.onNoAnswer().accept(longWait.minus(LONG_WAIT).nanos());
-                    source.pool().replaceConnections();
+                    reportNoAnswer(longWait.minus(LONG_WAIT).nanos());
                 }
                 if (e instanceof NotSentException) {
                     throw errors.noConnection(e);

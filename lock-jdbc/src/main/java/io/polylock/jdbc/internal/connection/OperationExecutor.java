@@ -13,6 +13,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Runs each operation on its own connection and within its time limit. Uses a worker thread unless the backend's own pool has an idle
@@ -31,9 +33,10 @@ import java.util.function.Predicate;
  * block past the deadline and ignore interrupts. The own pool needs no worker thread, which would delay each operation by two thread
  * switches. Thread-safe.
  *
- * <p>At most as many operations run at a time as the pool has connections, and never more than 64. An abandoned statement keeps its permit
- * until the server has ended it ({@link AbandonedStatements}), so that sessions do not pile up there. Some permits are reserved
- * for renewals and releases, and subscriptions use at most a quarter, or one.
+ * <p>At most as many operations run at a time as the pool has connections, and never more than 64. Some permits are reserved for renewals
+ * and releases, and subscriptions use at most a quarter, or one. An abandoned statement counts until the server has ended it ({@link
+ * AbandonedStatements}), so that sessions do not pile up there. An abandoned acquire request counts only against further ones, because
+ * renewals need the pool while a replica lags.
  */
 public final class OperationExecutor implements AutoCloseable {
 
@@ -78,7 +81,7 @@ public final class OperationExecutor implements AutoCloseable {
         this.errors = dialect.errors();
         this.concurrent = pool.concurrency();
         this.permits = new Semaphore(concurrent, true);
-        this.abandoned = new AbandonedStatements(connections, dialect, permits);
+        this.abandoned = new AbandonedStatements(connections, dialect);
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = DaemonThreads.onDemand("polylock-jdbc");
@@ -103,7 +106,7 @@ public final class OperationExecutor implements AutoCloseable {
     }
 
     public <R> StatementQueue<R> releaseQueue(StatementQueue.SharedStatement<R> statement) {
-        return new StatementQueue<>(concurrent, queues, errors, this::run, statement);
+        return new StatementQueue<>(concurrent, queues, errors, this::runRelease, statement);
     }
 
     /** Queues for requests that acquire a lock and share no statement. */
@@ -128,11 +131,20 @@ public final class OperationExecutor implements AutoCloseable {
     public <T> T runOnUnreservedConnection(Deadline deadline, Operation<T> operation) {
         acquire(() ->
                 acquireLimiter.tryEnter(deadline.minus(Duration.ofNanos(deadline.remainingNanos() / STATEMENT_PARTS))));
-        try {
-            return run(deadline, operation);
-        } finally {
-            acquireLimiter.leave();
-        }
+        return run(deadline, operation, () -> {
+            try {
+                takePermit(deadline);
+            } catch (RuntimeException | Error e) {
+                acquireLimiter.leave();
+                throw e;
+            }
+            return abandoned.permit(permits::release, acquireLimiter::leave);
+        });
+    }
+
+    /** While commits wait for a replica, the undos of failed requests would occupy the permits that keep the leases alive. */
+    private <T> T runRelease(Deadline deadline, Operation<T> operation) {
+        return abandoned.stalled() > 0 ? runOnUnreservedConnection(deadline, operation) : run(deadline, operation);
     }
 
     /** Runs an operation that begins or ends a subscription. These use at most a quarter of the connections. */
@@ -147,24 +159,33 @@ public final class OperationExecutor implements AutoCloseable {
 
     /** Runs an operation and waits for its result until the deadline. */
     public <T> T run(Deadline deadline, Operation<T> operation) {
-        if (closed) {
-            throw errors.backendClosed();
-        }
+        return run(deadline, operation, () -> {
+            takePermit(deadline);
+            return abandoned.permit(() -> {}, permits::release);
+        });
+    }
+
+    private <T> T run(Deadline deadline, Operation<T> operation, Supplier<ConnectionPermit> permit) {
         try {
-            return runWithPermit(deadline, operation);
+            return runWithPermit(deadline, operation, permit.get());
         } catch (LockBackendException e) {
             // Closing the backend also closes its own pool, which refuses the requests that still need a connection.
             throw closed && e.outcome() == LockBackendException.Outcome.REFUSED ? errors.closedDuringRequest() : e;
         }
     }
 
-    private <T> T runWithPermit(Deadline deadline, Operation<T> operation) {
+    private void takePermit(Deadline deadline) {
+        if (closed) {
+            throw errors.backendClosed();
+        }
         if (deadline.hasPassed()) {
             throw errors.deadlinePassed();
         }
         // the first form takes a free permit even on an interrupted thread, which may have a lease to release
         acquire(() -> permits.tryAcquire() || permits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
-        ConnectionPermit permit = abandoned.permit();
+    }
+
+    private <T> T runWithPermit(Deadline deadline, Operation<T> operation, ConnectionPermit permit) {
         boolean needsWorker = false;
         try {
             // not on a virtual thread, because an interrupt would close the connection and hide the outcome
@@ -181,6 +202,12 @@ public final class OperationExecutor implements AutoCloseable {
             }
         }
         return runOnWorker(new PendingOperation<>(operation, deadline, permit));
+    }
+
+    /** Looks for a new primary as after an abandoned statement, although this one still waits for its answer. */
+    public void reportOverdue(long sentNanos) {
+        connections.reportNoAnswer(sentNanos);
+        abandoned.add(new AbandonedStatements.Statement(OptionalLong.empty(), sentNanos, System.nanoTime()), () -> {});
     }
 
     /** Validates each connection before its next use, because a connection to the same server has broken. */

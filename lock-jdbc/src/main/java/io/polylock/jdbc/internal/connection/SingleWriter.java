@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
  *   <li>Each new connection asks its server whether it still can commit.
  *   <li>If it cannot, or has left a statement without an answer, the next host that the {@link Succession} permits becomes the writer.
- *       All connections to the former one are closed.
+ *       No further statement goes to the former one.
  *   <li>The hosts outside a cluster are asked every few seconds, so that a promotion can be told from a restart.
  * </ol>
  */
@@ -127,10 +127,14 @@ final class SingleWriter implements Connector {
         Succession next = new Succession(candidates.get(0), hosts.names(), survey);
         writer.ifPresent(former ->
                 SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
+        boolean isSameData = writer.filter(former -> former.isPeer(next.host())).isPresent();
         writer = Optional.of(next);
         chosenNanos = System.nanoTime();
         doubted = false;
-        closeOpened();
+        evictConnections.run();
+        if (!isSameData) {
+            closeOpened();
+        }
         watch(next);
         return true;
     }
@@ -148,11 +152,10 @@ final class SingleWriter implements Connector {
         }
     }
 
-    /** Also ends the statements that still run on the former writer. Uses another thread, because TLS waits for the server. */
+    /** Ends the statements and the subscription that still run on a former primary. Uses another thread, because TLS waits for the server. */
     private void closeOpened() {
         List<Connection> former = List.copyOf(opened);
         opened.clear();
-        evictConnections.run();
         former.forEach(connection -> DaemonThreads.create("polylock-jdbc-abort", () -> DriverSocket.close(connection))
                 .start());
     }

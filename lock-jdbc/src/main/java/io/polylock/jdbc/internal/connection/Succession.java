@@ -46,9 +46,13 @@ final class Succession {
         return others;
     }
 
+    boolean isPeer(String other) {
+        return peers.contains(other);
+    }
+
     /** The other hosts that have not shared their data with the writer. Only their history tells whether they may take over. */
     List<String> watched() {
-        return others.stream().filter(other -> !peers.contains(other)).toList();
+        return others.stream().filter(other -> !isPeer(other)).toList();
     }
 
     /** A host that has just become a follower must be known as one soon, because the next failover may follow. */
@@ -93,7 +97,7 @@ final class Succession {
                 || Optional.ofNullable(followers.get(other))
                         .filter(before -> Math.abs(node.startSeconds() - before.startSeconds()) <= 1)
                         .isPresent();
-        return (wasPromoted || peers.contains(other)) && !hasLeftCluster(node);
+        return (wasPromoted || isPeer(other)) && !hasLeftCluster(node);
     }
 
     private boolean hasLeftCluster(Node node) {

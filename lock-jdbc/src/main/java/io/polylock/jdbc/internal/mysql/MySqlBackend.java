@@ -5,10 +5,12 @@ import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.connection.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import io.polylock.jdbc.internal.table.RunningRenewals;
 import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -34,6 +36,7 @@ public final class MySqlBackend implements TableBackend {
     private final StatementQueue<MySqlLeases.Result> releaseQueue;
     private final PolledSignals signals;
     private final IdleRowCleanup cleanup;
+    private final RunningRenewals renewals;
     private final Runnable closeConnections;
     private final String description;
     private final List<BackendFeature> features = new ArrayList<>();
@@ -56,11 +59,13 @@ public final class MySqlBackend implements TableBackend {
         this.acquireQueue = executor.acquireQueue(shared.acquire());
         this.releaseQueue = executor.releaseQueue(shared.release());
         this.cleanup = new IdleRowCleanup(new MySqlRowDeletion(table, timed), executor, settings.retention());
+        MySqlBatchRenewal batches = new MySqlBatchRenewal(table, timed, executor, errors.general());
+        this.renewals = new RunningRenewals(executor, batches::requireUnlocked);
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + MySqlTable.shown(settings.table());
         features.add(new FencedHandover());
-        features.add(new MySqlReadLeases(leases, executor, signals, cleanup));
-        features.add(new MySqlBatchRenewal(table, timed, executor, errors.general()));
+        features.add(new MySqlReadLeases(leases, executor, signals, cleanup, renewals));
+        features.add((BatchRenewal) requests -> renewals.runAll(requests, batches::renewAll));
         features.add(new MySqlInspection(table, timed, executor));
         if (connections.canListen()) {
             features.add(signals);
@@ -89,9 +94,11 @@ public final class MySqlBackend implements TableBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return executor.run(
-                Deadline.in(request.answerWithin()),
-                (connection, deadline) -> leases.renew(connection, request, deadline));
+        return renewals.run(
+                request,
+                sent -> executor.run(
+                        Deadline.in(sent.answerWithin()),
+                        (connection, deadline) -> leases.renew(connection, sent, deadline)));
     }
 
     @Override

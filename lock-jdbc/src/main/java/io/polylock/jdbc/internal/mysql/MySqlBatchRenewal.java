@@ -54,6 +54,17 @@ record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecu
         }
     }
 
+    /**
+     * Fails if a row is locked. A repeated renewal that waited for it would commit right after the first one, and would keep the row locked
+     * beyond its own time limit while a replica lags.
+     */
+    void requireUnlocked(List<LockRequest> requests, Deadline deadline) {
+        if (!executor.run(deadline, (connection, end) -> table.unlocked(connection, names(requests), end))
+                .containsAll(names(requests))) {
+            throw errors.rowLocked();
+        }
+    }
+
     /** A lease whose row was left out gets the failure of the first attempt. */
     private List<RenewResult> renewUnlocked(List<LockRequest> requests, LockBackendException first, Deadline deadline) {
         try {

@@ -7,6 +7,7 @@ import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.connection.RowQueues;
 import io.polylock.jdbc.internal.table.GroupFormat;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import io.polylock.jdbc.internal.table.RunningRenewals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -34,10 +35,17 @@ final class MySqlReadLeases implements ReadLeases {
     private final MySqlTable table;
     private final PolledSignals signals;
     private final IdleRowCleanup cleanup;
+    private final RunningRenewals renewals;
     private final RowQueues acquires;
     private final RowQueues changes;
 
-    MySqlReadLeases(MySqlLeases leases, OperationExecutor executor, PolledSignals signals, IdleRowCleanup cleanup) {
+    MySqlReadLeases(
+            MySqlLeases leases,
+            OperationExecutor executor,
+            PolledSignals signals,
+            IdleRowCleanup cleanup,
+            RunningRenewals renewals) {
+        this.renewals = renewals;
         this.leases = leases;
         this.table = leases.table();
         this.signals = signals;
@@ -55,6 +63,10 @@ final class MySqlReadLeases implements ReadLeases {
 
     @Override
     public Ownership renewRead(LockRequest request) {
+        return renewals.run(request, this::renew);
+    }
+
+    private Ownership renew(LockRequest request) {
         return changes.run(request, (connection, deadline) -> {
             long key = leases.key(
                     connection, table.readStatements(connection, deadline).renew(request), deadline);

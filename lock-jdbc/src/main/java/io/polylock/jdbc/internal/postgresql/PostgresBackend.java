@@ -7,10 +7,12 @@ import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.connection.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
 import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.RunningRenewals;
 import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -36,6 +38,7 @@ public final class PostgresBackend implements TableBackend {
     private final StatementQueue<ReleaseResult> releaseQueue;
     private final PostgresReleaseSignals signals;
     private final IdleRowCleanup cleanup;
+    private final RunningRenewals renewals;
     private final Runnable closeConnections;
     private final String description;
     private final List<BackendFeature> features = new ArrayList<>();
@@ -58,12 +61,14 @@ public final class PostgresBackend implements TableBackend {
         this.releaseQueue = executor.releaseQueue((Shared<ReleaseResult>) (connection, requests, deadline) ->
                 leases.releaseAll(connection, requests, signals.ownWaiterId(), deadline));
         this.cleanup = new IdleRowCleanup(new IdleRowDeletion(sql), executor, settings.retention());
+        this.renewals = new RunningRenewals(executor, (repeated, deadline) -> {});
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + table;
         features.add(new FencedHandover());
-        features.add(
-                new PostgresReadLeases(new ReadSql(table), executor, capabilities, errors.general(), signals, cleanup));
-        features.add(new PostgresBatchRenewal(sql, executor, capabilities, errors));
+        features.add(new PostgresReadLeases(
+                new ReadSql(table), executor, capabilities, errors.general(), signals, cleanup, renewals));
+        BatchRenewal batches = new PostgresBatchRenewal(sql, executor, capabilities, errors);
+        features.add((BatchRenewal) requests -> renewals.runAll(requests, batches::renewAll));
         features.add(new PostgresInspection(sql, executor, capabilities, signals::ownWaiterId));
         if (connections.canListen()) {
             features.add(signals);
@@ -96,9 +101,11 @@ public final class PostgresBackend implements TableBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return executor.run(
-                Deadline.in(request.answerWithin()),
-                (connection, deadline) -> leases.renew(connection, request, deadline));
+        return renewals.run(
+                request,
+                sent -> executor.run(
+                        Deadline.in(sent.answerWithin()),
+                        (connection, deadline) -> leases.renew(connection, sent, deadline)));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.polylock.jdbc.internal.connection.RowQueues;
 import io.polylock.jdbc.internal.table.GroupFormat;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
 import io.polylock.jdbc.internal.table.RowMapper;
+import io.polylock.jdbc.internal.table.RunningRenewals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
@@ -36,6 +37,7 @@ final class PostgresReadLeases implements ReadLeases {
     private final ConnectionErrors errors;
     private final PostgresReleaseSignals signals;
     private final IdleRowCleanup cleanup;
+    private final RunningRenewals renewals;
     private final RowQueues acquires;
     private final RowQueues changes;
     private final NamedStatement acquire;
@@ -53,7 +55,9 @@ final class PostgresReadLeases implements ReadLeases {
             ServerCapabilities capabilities,
             ConnectionErrors errors,
             PostgresReleaseSignals signals,
-            IdleRowCleanup cleanup) {
+            IdleRowCleanup cleanup,
+            RunningRenewals renewals) {
+        this.renewals = renewals;
         this.executor = executor;
         this.capabilities = capabilities;
         this.errors = errors;
@@ -84,7 +88,7 @@ final class PostgresReadLeases implements ReadLeases {
 
     @Override
     public Ownership renewRead(LockRequest request) {
-        return change(request, request.ttlMicros());
+        return renewals.run(request, sent -> change(sent, sent.ttlMicros()));
     }
 
     @Override
