@@ -103,6 +103,16 @@ public final class LockTimeoutException extends LockException {
         return "held by " + label + (thisProcess ? ", which is this process" : "");
     }
 
+    /** Also names the cause, which is a request of the same wait that the store may have granted without an answer. */
+    @Override
+    public String getMessage() {
+        Throwable unanswered = getCause();
+        return super.getMessage()
+                + (unanswered == null
+                        ? ""
+                        : "; the holder may be an earlier attempt of this call: " + unanswered.getMessage());
+    }
+
     /** Returns the name of the lock. */
     public String lockName() {
         return lockName;

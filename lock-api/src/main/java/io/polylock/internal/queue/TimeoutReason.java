@@ -22,6 +22,9 @@ public final class TimeoutReason {
     private Optional<LockBackendException> failure = Optional.empty();
     private boolean failureCutShort;
 
+    /** An attempt that may have left the lock taken, and that later answers do not explain. */
+    private Optional<LockBackendException> unanswered = Optional.empty();
+
     /** Returns whether a failed request had less time than usual and used it up. */
     public static boolean wasCutShort(Duration timeLimit, Duration usualTimeLimit, long tookNanos) {
         return timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
@@ -36,6 +39,11 @@ public final class TimeoutReason {
     public void failed(LockBackendException problem) {
         failure = Optional.of(problem);
         failureCutShort = false;
+        unanswered = problem.outcome() == Outcome.UNKNOWN ? failure : unanswered;
+    }
+
+    void firstWaiterLeft() {
+        unanswered = Optional.empty();
     }
 
     /** A request failed that had less time than usual, because its wait ended. That says little about the store. */
@@ -91,6 +99,7 @@ public final class TimeoutReason {
                             + waited));
         }
         LockTimeoutException timeout = new LockTimeoutException(name.value(), waited, freeIn, holderLabel);
+        unanswered.ifPresent(timeout::initCause);
         failure.ifPresent(timeout::addSuppressed);
         return timeout;
     }

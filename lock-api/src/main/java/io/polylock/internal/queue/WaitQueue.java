@@ -123,6 +123,9 @@ final class WaitQueue {
         waiters.remove(waiter);
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);
+        if (wasFirst) {
+            timeoutReason.firstWaiterLeft();
+        }
         if (wasFirst && waiter.slot().isRead() && isWriterFirst()) {
             headSchedule.requestNow(now); // the lock may be free, and closed only to readers
         }
