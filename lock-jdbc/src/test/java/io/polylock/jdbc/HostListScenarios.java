@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.util.DriverDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.servers.LogCapture;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
@@ -16,6 +17,7 @@ import io.polylock.spi.Ownership;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Properties;
+import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.function.Executable;
@@ -72,6 +74,8 @@ public final class HostListScenarios {
                 test("a data source with a list is refused", servers, HostListScenarios::refusesAnotherDataSource),
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
+                test("idle manager on a former primary", servers, HostListScenarios::leavesARestartedWriter),
+                test("replica made writable by mistake", servers, HostListScenarios::staysWithAWriterThatWorks),
                 test("demoted primary that restarts writable", servers, HostListScenarios::avoidsARestartedFollower));
     }
 
@@ -141,6 +145,32 @@ public final class HostListScenarios {
             first.restart();
 
             assertStaysAwayFromTheFirst(client);
+        }
+    }
+
+    /** The manager sends nothing during the outage, so it meets no failure. */
+    private void leavesARestartedWriter() {
+        Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
+        second.demote();
+        try (Pool.Client client = Pool.OWN.open(url, 2)) {
+            Eventually.until(Outages.PATIENCE, longAfterTheStart::hasPassed);
+            first.kill();
+            second.promote();
+            first.restart();
+
+            assertGrantsOn(second, client);
+        }
+    }
+
+    private void staysWithAWriterThatWorks() {
+        second.demote();
+        try (LogCapture log = LogCapture.of(Level.WARNING);
+                Pool.Client client = Pool.OWN.open(url, 2)) {
+            second.promote();
+
+            Eventually.until(Outages.PATIENCE, () -> log.messages().stream()
+                    .anyMatch(message -> message.contains(Firewall.address(second.url()) + " is writable")));
+            assertGrantsOn(first, client);
         }
     }
 

@@ -46,6 +46,9 @@ final class LockScripts {
     /** The last argument of a script that is to count the replicas. */
     static final String WITH_REPLICAS = "with replicas";
 
+    /** In place of {@link #WITH_REPLICAS}: the script only checks that the server is no writable replica. */
+    static final String ON_MASTER = "on master";
+
     private static final String KIND = "local kind = redis.call('type', KEYS[1]).ok\n";
 
     /**
@@ -158,18 +161,20 @@ final class LockScripts {
     static final String COUNT_REPLICAS =
             """
             local replicas = false
-            if ARGV[#ARGV] == 'WITH_REPLICAS' then
+            if ARGV[#ARGV] == 'WITH_REPLICAS' or ARGV[#ARGV] == 'ON_MASTER' then
               local facts = redis.pcall('info', 'replication')
-              replicas = type(facts) == 'string' and tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1
-              if replicas >= 0 and string.find(facts, 'slave_read_only:0', 1, true) then
+              facts = type(facts) == 'string' and facts or ''
+              if string.find(facts, 'slave_read_only:0', 1, true) then
                 return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
               end
+              replicas = ARGV[#ARGV] == 'WITH_REPLICAS' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
             end
             local function with_replicas(answer)
               return replicas and {answer, replicas} or answer
             end
             """
-                    .replace("WITH_REPLICAS", WITH_REPLICAS);
+                    .replace("WITH_REPLICAS", WITH_REPLICAS)
+                    .replace("ON_MASTER", ON_MASTER);
 
     /**
      * ARGV: 1 owner, 2 TTL in ms, 3 label, 4 the TTL plus the retention in ms. Returns the fencing token as text.

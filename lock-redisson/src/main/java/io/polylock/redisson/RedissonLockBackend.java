@@ -141,6 +141,7 @@ public final class RedissonLockBackend implements LockBackend {
     }
 
     private Acquisition acquisition(LockRequest request, ScriptCall call, Object reply) {
+        calls.masterConfirmed();
         evictionCheck.start(call.lockKey());
         return parser.acquisition(reply, request.name());
     }
@@ -237,6 +238,7 @@ public final class RedissonLockBackend implements LockBackend {
         @Override
         public Acquisition tryAcquireRead(LockRequest request) {
             Object reply = queues.run(Kind.ACQUIRE, request, () -> calls.acquireRead(request));
+            calls.masterConfirmed();
             evictionCheck.start(internals.key(request.name()));
             Acquisition acquisition = parser.acquisition(reply, request.name());
             if (acquisition instanceof Acquisition.Granted) {

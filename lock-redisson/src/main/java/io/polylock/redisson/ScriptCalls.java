@@ -17,6 +17,7 @@ final class ScriptCalls {
     private final List<String> countReplicasAtRelease;
     private final Retention retention;
     private final String retentionMillis;
+    private volatile boolean isOnMaster;
 
     ScriptCalls(RedissonInternals internals, Retention retention) {
         this.retention = retention;
@@ -27,7 +28,16 @@ final class ScriptCalls {
     }
 
     ScriptCall acquire(LockRequest request) {
-        return call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), countReplicas));
+        return call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), checksOfAcquire()));
+    }
+
+    /** To be called when the server has answered an acquire request. */
+    void masterConfirmed() {
+        isOnMaster = true;
+    }
+
+    private List<String> checksOfAcquire() {
+        return countReplicas.isEmpty() && !isOnMaster ? List.of(LockScripts.ON_MASTER) : countReplicas;
     }
 
     ScriptCall handOver(OwnerToken giver, LockRequest heir) {
@@ -50,7 +60,7 @@ final class ScriptCalls {
     }
 
     ScriptCall acquireRead(LockRequest request) {
-        return signallingRead(ReadScripts.ACQUIRE, request, countReplicas);
+        return signallingRead(ReadScripts.ACQUIRE, request, checksOfAcquire());
     }
 
     ScriptCall renewRead(LockRequest request) {

@@ -112,7 +112,9 @@ public final class LeaseRenewer {
     /** Shares the permit of a lease for a renewal. Ends that at once if the lease is over, because its release may wait for it. */
     private Optional<Renewal> prepare(ActiveLease lease, TimeLimit timeLimit) {
         long usual = timeLimitNanos(lease);
-        if (usual <= 0 || !lease.requestPermit().tryShare(usual)) {
+        if (usual <= 0
+                || lease.phase() != LeaseState.Phase.HELD
+                || !lease.requestPermit().tryShare(usual)) {
             return Optional.empty();
         }
         Optional<Renewal> renewal = Optional.empty();

@@ -23,7 +23,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -205,23 +204,21 @@ public final class RenewalScheduler {
         queue.add(leases);
         for (int left = leases.size(); left > 0; left -= queue.maxBatch()) {
             try {
-                queue.threads().execute(() -> takeFrom(queue, next -> renew(next, queue)));
+                queue.threads().execute(() -> renew(queue.take(), queue));
             } catch (RejectedExecutionException managerClosed) {
                 SafeLog.log(Level.DEBUG, () -> "leases are not renewed, because the manager is closed");
             } catch (RuntimeException | Error noThread) {
-                takeFrom(queue, next -> scheduleRetries(next, queue.maxBatch()));
+                List<ActiveLease> unsent = queue.take();
+                stopAwaiting(unsent, queue);
+                scheduleRetries(unsent, queue.maxBatch());
             }
         }
     }
 
-    private void takeFrom(RenewalQueue queue, Consumer<List<ActiveLease>> action) {
-        List<ActiveLease> leases = queue.take();
-        try {
-            action.accept(leases);
-        } finally {
-            if (queue.timeLimit() == TimeLimit.LONG) {
-                leases.forEach(awaited::remove);
-            }
+    /** Must precede the scheduling of the next renewal, which is due at once after a slow answer. */
+    private void stopAwaiting(List<ActiveLease> leases, RenewalQueue queue) {
+        if (queue.timeLimit() == TimeLimit.LONG) {
+            leases.forEach(awaited::remove);
         }
     }
 
@@ -249,6 +246,13 @@ public final class RenewalScheduler {
         Map<Integer, List<ActiveLease>> byMagnitude = new TreeMap<>();
         for (ActiveLease lease : leases) {
             long usual = leaseRenewer.timeLimitNanos(lease);
+            if (usual > 0 && isDue(lease) && !lease.isAbandoned()) {
+                byMagnitude
+                        .computeIfAbsent(magnitude(usual), absent -> new ArrayList<>())
+                        .add(lease);
+                continue;
+            }
+            stopAwaiting(List.of(lease), queue);
             if (lease.isAbandoned()) {
                 lease.scheduleRenewal(() -> () -> {});
                 SafeLog.log(
@@ -256,32 +260,36 @@ public final class RenewalScheduler {
                         () -> "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
                                 + " application has no reference to it; close every lease, and unlock a Lock"
                                 + " before its thread ends");
-            } else if (!isDue(lease)) {
-                schedule(lease); // another request has renewed it meanwhile
             } else if (usual > 0) {
-                byMagnitude
-                        .computeIfAbsent(magnitude(usual), absent -> new ArrayList<>())
-                        .add(lease);
+                schedule(lease); // another request has renewed it meanwhile
             }
         }
-        byMagnitude.values().forEach(group -> renewGroup(group, queue.maxBatch(), queue.timeLimit()));
+        byMagnitude.values().forEach(group -> renewGroup(group, queue));
     }
 
-    private void renewGroup(List<ActiveLease> leases, int maxBatch, TimeLimit timeLimit) {
+    private void renewGroup(List<ActiveLease> leases, RenewalQueue queue) {
         try {
-            if (timeLimit == TimeLimit.LONG) {
-                scheduleNextAttempt(
-                        leases,
-                        maxBatch,
-                        lease -> Math.min(leaseRenewer.timeLimitNanos(lease), lease.remainingNanos() / 3));
-            }
-            LeaseRenewer.Report report = leaseRenewer.renew(leases, timeLimit);
+            LeaseRenewer.Report report = send(leases, queue);
             report.renewed().forEach(this::schedule);
             report.failure()
                     .ifPresent(failure ->
-                            repeat(report.failed(), maxBatchAfter(failure, leases.size(), maxBatch), failure));
+                            repeat(report.failed(), maxBatchAfter(failure, leases.size(), queue.maxBatch()), failure));
         } catch (RuntimeException | Error e) {
-            repeat(leases, maxBatch, e);
+            repeat(leases, queue.maxBatch(), e);
+        }
+    }
+
+    private LeaseRenewer.Report send(List<ActiveLease> leases, RenewalQueue queue) {
+        try {
+            if (queue.timeLimit() == TimeLimit.LONG) {
+                scheduleNextAttempt(
+                        leases,
+                        queue.maxBatch(),
+                        lease -> Math.min(leaseRenewer.timeLimitNanos(lease), lease.remainingNanos() / 3));
+            }
+            return leaseRenewer.renew(leases, queue.timeLimit());
+        } finally {
+            stopAwaiting(leases, queue);
         }
     }
 

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -42,6 +43,7 @@ final class AbandonedStatements implements AutoCloseable {
 
     private final ConnectionTemplate connections;
     private final Dialect dialect;
+    private final LongConsumer onStall;
     private final Collection<Kept> unchecked = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicInteger checks = new AtomicInteger();
@@ -71,7 +73,8 @@ final class AbandonedStatements implements AutoCloseable {
 
     private record Kept(Statement statement, Runnable giveBack) {}
 
-    AbandonedStatements(ConnectionTemplate connections, Dialect dialect) {
+    AbandonedStatements(ConnectionTemplate connections, Dialect dialect, LongConsumer onStall) {
+        this.onStall = onStall;
         this.connections = connections;
         this.dialect = dialect;
         checker.setKeepAliveTime(1, TimeUnit.SECONDS);
@@ -123,6 +126,7 @@ final class AbandonedStatements implements AutoCloseable {
         List<Kept> all = takeAll();
         try {
             stalled = checkInTime(all);
+            stalled.forEach(kept -> onStall.accept(kept.statement.earliestNanos));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException | RuntimeException e) {

@@ -14,8 +14,8 @@ public final class HostList {
     private static final Pattern SEVERAL = Pattern.compile(
             "(?s)jdbc:(?![^/?]*:replication:)[^/?]*(?:\\+srv:.*|//(?:[^/?]*@)?+(?:\\([^()]*\\)|[^/?,(])*+,.*)");
 
-    private static final Pattern SPREADING =
-            Pattern.compile("(?s)jdbc:(?:mysql|mariadb):(?:load-?balance(?:-read)?|failover):.*");
+    private static final Pattern SPREADING = Pattern.compile(
+            "(?s)jdbc:(?:mysql|mariadb):(?:load-?balance(?:-read)?:.*|failover://[^/]*,.*|replication:(?:.*?type=(?i:source|master|primary)){2}.*)");
 
     private HostList() {}
 
@@ -23,7 +23,7 @@ public final class HostList {
         return SEVERAL.matcher(url).matches();
     }
 
-    /** Whether the mode of a URL spreads the connections over all hosts. */
+    /** Whether the mode of a URL spreads the connections over several hosts. */
     public static boolean isSpreadBy(String url) {
         return SPREADING.matcher(url).matches();
     }

@@ -77,7 +77,7 @@ record Hosts(Map<String, Connector> connectors, Node.Reader reader) {
             return all;
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-            return new Survey(Map.of(), Map.of());
+            return all;
         }
     }
 

@@ -46,6 +46,10 @@ public record Node(Role role, String server, Optional<String> cluster, long star
         }
     }
 
+    boolean hasSameStartAs(Node other) {
+        return Math.abs(startSeconds - other.startSeconds) <= 1;
+    }
+
     /** Whether both have the same locks at all times. */
     boolean sharesDataWith(Node other) {
         return server.equals(other.server) || (cluster.isPresent() && cluster.equals(other.cluster));

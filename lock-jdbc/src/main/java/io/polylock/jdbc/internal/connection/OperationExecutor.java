@@ -81,7 +81,7 @@ public final class OperationExecutor implements AutoCloseable {
         this.errors = dialect.errors();
         this.concurrent = pool.concurrency();
         this.permits = new Semaphore(concurrent, true);
-        this.abandoned = new AbandonedStatements(connections, dialect);
+        this.abandoned = new AbandonedStatements(connections, dialect, source.onNoAnswer());
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = DaemonThreads.onDemand("polylock-jdbc");

@@ -6,6 +6,7 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.connection.Hosts.Contact;
 import io.polylock.jdbc.internal.connection.Hosts.Survey;
 import io.polylock.jdbc.internal.connection.Node.Role;
+import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,8 +18,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Leads all connections of a backend to one of several hosts. The drivers would choose a host for each connection. Thread-safe.
@@ -26,9 +29,10 @@ import java.util.concurrent.TimeUnit;
  * <ol>
  *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
  *   <li>Each new connection asks its server whether it still can commit.
- *   <li>If it cannot, or has left a statement without an answer, the next host that the {@link Succession} permits becomes the writer.
- *       No further statement goes to the former one.
- *   <li>The hosts outside a cluster are asked every few seconds, so that a promotion can be told from a restart.
+ *   <li>If it cannot, the next host that the {@link Succession} permits becomes the writer. No further statement goes to the former one.
+ *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if it has
+ *       restarted, or if it stalls for seconds, because the other managers must come to the same conclusion.
+ *   <li>Outside a cluster the other hosts are asked every few seconds, so that a promotion can be told from a restart.
  * </ol>
  */
 final class SingleWriter implements Connector {
@@ -36,12 +40,20 @@ final class SingleWriter implements Connector {
     /** Less than the drift of the default TTL. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
 
+    private static final Duration STALL = Duration.ofSeconds(3);
+
+    /** Statements without an answer belong to one stall if they are at most this far apart. */
+    private static final Duration STALL_GAP = Duration.ofSeconds(10);
+
     private final Hosts hosts;
     private final ScheduledExecutorService watcher = DaemonThreads.timer("polylock-jdbc-hosts");
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
     private volatile Optional<Succession> writer = Optional.empty();
     private volatile long chosenNanos = System.nanoTime();
     private volatile boolean doubted;
+    private volatile boolean isStalled;
+    private volatile Deadline stalledFrom = Deadline.in(Duration.ZERO);
+    private volatile Deadline stalledUntil = stalledFrom;
     private volatile Runnable evictConnections = () -> {};
 
     SingleWriter(Hosts hosts) {
@@ -63,29 +75,34 @@ final class SingleWriter implements Connector {
                         withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
                 return keep(hosts.contact(follower), Role.FOLLOWER);
             }
-        } else if (doubted) {
-            var unused = moveOn();
         }
+        Succession current = writer.orElseThrow();
         Contact contact;
         try {
-            contact = hosts.contact(writer.orElseThrow().host());
+            contact = hosts.contact(current.host());
         } catch (SQLException unreachable) {
-            if (!moveOn()) {
+            if (!moveOn(current, Optional.empty())) {
                 throw unreachable;
             }
             return openOnWriter();
         }
-        if (writer.orElseThrow().confirm(contact.node()) == Role.WRITER) {
-            return keep(contact, Role.WRITER);
+        Role role = current.confirm(contact.node());
+        if (role == Role.WRITER && !doubted && !current.hasRestarted()) {
+            return keep(contact, role);
         }
         BorrowedConnection.abort(contact.connection());
-        var unused = moveOn();
+        var unused = moveOn(current, Optional.of(contact.node()));
         return openOnWriter();
     }
 
     /** Reports a statement without an answer. One that was sent to a former writer says nothing about this one. */
     void doubt(long sentNanos) {
         if (sentNanos - chosenNanos > 0) {
+            if (stalledUntil.hasPassed()) {
+                stalledFrom = Deadline.in(STALL);
+            }
+            stalledUntil = Deadline.in(STALL_GAP);
+            isStalled = stalledFrom.hasPassed();
             doubted = true;
         }
     }
@@ -108,10 +125,29 @@ final class SingleWriter implements Connector {
         return contact.connection();
     }
 
-    private boolean moveOn() throws SQLException {
+    private boolean moveOn(Succession current, Optional<Node> ofWriter) throws SQLException {
+        Survey survey = hosts.survey(current.others());
+        ofWriter.ifPresent(node -> survey.nodes().put(current.host(), node));
+        return decide(current, survey);
+    }
+
+    /** Returns true if the writer has changed. A writer that is missing in the survey is unreachable. */
+    private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
+        boolean hasFailed = !survey.nodes().containsKey(current.host())
+                || current.confirm(survey.node(current.host())) != Role.WRITER;
+        boolean leavesForPeer = hasFailed || doubted;
+        boolean leavesForPromoted = hasFailed || current.hasRestarted() || (isStalled && !stalledUntil.hasPassed());
         doubted = false;
-        Survey survey = hosts.survey(writer.orElseThrow().others());
-        return moveToFirst(writer.orElseThrow().successors(survey), survey);
+        current.learn(survey);
+        List<String> candidates = Stream.concat(
+                        leavesForPeer ? current.peers(survey).stream() : Stream.empty(),
+                        leavesForPromoted ? current.promoted(survey).stream() : Stream.empty())
+                .toList();
+        if (moveToFirst(candidates, survey)) {
+            return true;
+        }
+        current.report(survey);
+        return false;
     }
 
     /** Returns false if there is no candidate. */
@@ -127,15 +163,18 @@ final class SingleWriter implements Connector {
         Succession next = new Succession(candidates.get(0), hosts.names(), survey);
         writer.ifPresent(former ->
                 SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
-        boolean isSameData = writer.filter(former -> former.isPeer(next.host())).isPresent();
+        boolean isSameData = writer.filter(former -> former.peers(survey).contains(next.host()))
+                .isPresent();
         writer = Optional.of(next);
         chosenNanos = System.nanoTime();
         doubted = false;
+        isStalled = false;
+        stalledUntil = Deadline.in(Duration.ZERO);
         evictConnections.run();
         if (!isSameData) {
             closeOpened();
         }
-        watch(next);
+        watchLater(next, survey);
         return true;
     }
 
@@ -160,14 +199,38 @@ final class SingleWriter implements Connector {
                 .start());
     }
 
-    private void watch(Succession succession) {
-        if (writer.orElseThrow() == succession && !succession.watched().isEmpty() && !watcher.isShutdown()) {
-            Runnable look = () -> {
-                var unused = succession.successors(hosts.survey(succession.watched()));
-                watch(succession);
-            };
-            var unused = watcher.schedule(look, succession.watchInterval().toMillis(), TimeUnit.MILLISECONDS);
+    /** Asks more often while a host is down or writable, because it may become a follower and be promoted soon after. */
+    private void watchLater(Succession current, Survey last) {
+        boolean isCalm = last.nodes().keySet().containsAll(current.others())
+                && current.rivals(last).isEmpty();
+        try {
+            if (!current.isCluster()) {
+                var unused = watcher.schedule(() -> watch(current), isCalm ? 5 : 1, TimeUnit.SECONDS);
+            }
+        } catch (RejectedExecutionException closed) {
+            // the backend opens no further connection
         }
+    }
+
+    private void watch(Succession current) {
+        Survey survey = hosts.survey(current.others());
+        boolean hasRivals = !current.rivals(survey).isEmpty();
+        Survey whole = hasRivals ? hosts.survey(hosts.names()) : survey;
+        synchronized (this) {
+            if (writer.orElseThrow() != current) {
+                return;
+            }
+            try {
+                if (!hasRivals) {
+                    current.learn(survey);
+                } else if (decide(current, whole)) {
+                    return;
+                }
+            } catch (SQLException refused) {
+                SafeLog.log(Level.DEBUG, "the next connection reports this refusal", refused);
+            }
+        }
+        watchLater(current, survey);
     }
 
     private List<String> withRole(Role role, Survey survey) {
@@ -185,6 +248,8 @@ final class SingleWriter implements Connector {
     }
 
     private static SQLException noWriter() {
-        return new SQLException("no host that has the locks can commit; does the cluster have a majority?", "08004");
+        return new SQLException(
+                "no host can commit as a member of its cluster; restore the majority, or list only one host if the cluster is dissolved",
+                "08004");
     }
 }

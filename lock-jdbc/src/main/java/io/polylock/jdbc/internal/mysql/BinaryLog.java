@@ -16,9 +16,6 @@ final class BinaryLog {
     /** The second form is that of MySQL 8.2 and later. */
     private static final List<String> FILTERS = List.of("SHOW MASTER STATUS", "SHOW BINARY LOG STATUS");
 
-    private static final int SYNTAX_ERROR = 1064;
-    private static final int NO_RIGHT = 1227;
-
     private BinaryLog() {}
 
     /** Returns the remedy. The filters of the server are only visible with the right REPLICATION CLIENT. */
@@ -37,7 +34,7 @@ final class BinaryLog {
                         ? Optional.of("use a database that binlog-do-db and binlog-ignore-db do not leave out")
                         : Optional.empty();
             } catch (SQLException e) {
-                if (e.getErrorCode() != SYNTAX_ERROR && e.getErrorCode() != NO_RIGHT) {
+                if (e.getErrorCode() <= 0) { // a server or a proxy that refuses the command gives a number
                     throw e;
                 }
             }

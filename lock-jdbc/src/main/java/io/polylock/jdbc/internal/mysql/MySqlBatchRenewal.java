@@ -59,8 +59,9 @@ record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecu
      * beyond its own time limit while a replica lags.
      */
     void requireUnlocked(List<LockRequest> requests, Deadline deadline) {
-        if (!executor.run(deadline, (connection, end) -> table.unlocked(connection, names(requests), end))
-                .containsAll(names(requests))) {
+        boolean isLocked = executor.run(deadline, (connection, end) -> !table.unlocked(connection, names(requests), end)
+                .containsAll(table.rows(connection, names(requests), end).keySet()));
+        if (isLocked) {
             throw errors.rowLocked();
         }
     }
