@@ -7,7 +7,7 @@ import java.time.Duration;
 /** A database primary with a synchronous replica, and a URL that lists both. */
 final class TwoHostsDeployment implements Deployment {
 
-    /** Enough for many more than the 50 statements after which Connector/J would return to the first host. */
+    /** Enough for more than the 50 statements after which Connector/J would return to the first host. */
     private static final Duration TWO_PRIMARIES = Duration.ofSeconds(4);
 
     private final DatabasePair pair;
@@ -38,6 +38,11 @@ final class TwoHostsDeployment implements Deployment {
     @Override
     public String url() {
         return url;
+    }
+
+    @Override
+    public Traffic traffic() {
+        return Traffic.LIGHT;
     }
 
     @Override
