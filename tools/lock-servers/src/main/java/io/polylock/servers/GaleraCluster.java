@@ -2,12 +2,13 @@
 package io.polylock.servers;
 
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * A Galera cluster with default timeouts, on ports of 127.0.0.1. It runs the programs of Debian's packages {@code mariadb-server},
@@ -18,6 +19,8 @@ public final class GaleraCluster implements MySqlCluster {
     private static final Path HOME = Path.of("/usr");
     private static final Path PROVIDER = HOME.resolve("lib/galera/libgalera_smm.so");
     private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(60);
+    private static final int LOWEST_PORT = 10_000;
+    private static final int FIRST_EPHEMERAL_PORT = 32_768;
 
     /** Takes a file that marks the first start, and the command. After a restart the node must join, and not found a second cluster. */
     private static final String FOUND_ONCE =
@@ -52,18 +55,18 @@ public final class GaleraCluster implements MySqlCluster {
     }
 
     private void form() {
-        List<String> addresses = Stream.generate(GaleraCluster::freeAddress)
-                .distinct()
-                .limit(SIZE)
-                .toList();
+        List<String> addresses = freeAddresses(3 * SIZE);
+        List<String> members = addresses.subList(0, SIZE);
         for (int node = 0; node < SIZE; node++) {
             MySqlProcess.Wrapper wrapper = node == 0 ? GaleraCluster::asFounder : GaleraCluster::asAccount;
-            awaitSynced(
-                    nodes.add(MySqlServer.start(MySqlHome.in(HOME), options(addresses.get(node), addresses), wrapper)));
+            awaitSynced(nodes.add(MySqlServer.start(
+                    MySqlHome.in(HOME),
+                    options(members, members.get(node), addresses.get(SIZE + node), addresses.get(2 * SIZE + node)),
+                    wrapper)));
         }
     }
 
-    private static List<String> options(String own, List<String> all) {
+    private static List<String> options(List<String> all, String own, String forSnapshots, String forIncrements) {
         return List.of(
                 "--binlog-format=ROW",
                 "--innodb-autoinc-lock-mode=2",
@@ -71,13 +74,29 @@ public final class GaleraCluster implements MySqlCluster {
                 "--wsrep-provider=" + PROVIDER,
                 "--wsrep-cluster-address=gcomm://" + String.join(",", all),
                 "--wsrep-node-address=" + own,
-                "--wsrep-sst-receive-address=" + freeAddress(),
+                "--wsrep-sst-receive-address=" + forSnapshots,
                 "--wsrep-provider-options=gcache.size=32M;gmcast.listen_addr=tcp://" + own + ";ist.recv_bind="
-                        + LocalPort.HOST + ";ist.recv_addr=" + freeAddress());
+                        + forIncrements + ";ist.recv_addr=" + forIncrements);
     }
 
-    private static String freeAddress() {
-        return LocalPort.HOST + ":" + LocalPort.findFree();
+    /** A node opens these ports late and again at each restart, so they lie below those that Linux gives to other sockets. */
+    private static List<String> freeAddresses(int count) {
+        return ThreadLocalRandom.current()
+                .ints(LOWEST_PORT, FIRST_EPHEMERAL_PORT)
+                .distinct()
+                .filter(GaleraCluster::canBind)
+                .limit(count)
+                .mapToObj(port -> LocalPort.HOST + ":" + port)
+                .toList();
+    }
+
+    private static boolean canBind(int port) {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.bind(LocalPort.address(port));
+            return true;
+        } catch (IOException taken) {
+            return false;
+        }
     }
 
     private static List<String> asFounder(List<String> command, Path directory) throws IOException {
