@@ -273,7 +273,7 @@ class SharedRenewalTest {
 
     @Test
     void aLeaseThatIsReleasedWhileItsRenewalWaitsForAThreadIsNotRenewed() throws Exception {
-        List<Lease> leases = acquire(600);
+        List<Lease> leases = acquire(1_112);
         engineFixture.backend.onRenewAll(step -> {
             engineFixture.blockFor(Duration.ofMillis(500));
             return step.get();
@@ -281,10 +281,10 @@ class SharedRenewalTest {
         while (engineFixture.backend.batches.isEmpty()) {
             engineFixture.clock.advance(Duration.ofMillis(10));
         }
-        assertThat(batchSizes()).containsExactly(256, 256);
-        assertThat(engineFixture.run(() -> leases.get(599).release())).isEqualTo(ReleaseOutcome.RELEASED);
+        assertThat(batchSizes()).containsExactly(256, 256, 256, 256);
+        assertThat(engineFixture.run(() -> leases.get(1_111).release())).isEqualTo(ReleaseOutcome.RELEASED);
         engineFixture.clock.advance(Duration.ofSeconds(2));
-        assertThat(batchSizes()).containsExactly(87, 256, 256);
+        assertThat(batchSizes()).containsExactly(87, 256, 256, 256, 256);
     }
 
     @Test
@@ -321,7 +321,7 @@ class SharedRenewalTest {
             engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(3));
             assertThat(lossTimes).hasSize(1_000).allSatisfy((name, at) -> assertThat(at)
                     .isEqualTo(EngineFixture.VALIDITY));
-            assertThat(Set.copyOf(losses.values())).containsOnly(LossCause.EXPIRED, LossCause.UNREACHABLE);
+            assertThat(Set.copyOf(losses.values())).containsOnly(LossCause.UNREACHABLE);
             assertThat(other.isHeld()).isTrue();
             other.release();
         }

@@ -55,7 +55,7 @@ class SlowStoreTest {
 
     @ParameterizedTest
     @ValueSource(ints = {4, 8})
-    void leasesThatAreDueAtDifferentTimesSurviveOnTwoThreads(int lagSeconds) {
+    void leasesThatAreDueAtDifferentTimesSurviveOnFewThreads(int lagSeconds) {
         List<Lease> leases = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             leases.add(engineFixture.acquire(engineFixture.manager.lock("lock/" + i)));

@@ -8,12 +8,16 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.RenewResult;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
@@ -55,30 +59,67 @@ final class Batches {
         timer.shutdown();
     }
 
-    /** Ends each request whose statement has failed. Returns how many statements have changed a stored document. */
+    /**
+     * Renews leases in one command, and then reads their documents. An owner that holds its lock afterwards has held it during the
+     * update, because no update restores a lease.
+     */
+    List<RenewResult> renew(List<Update> updates, Deadline deadline) {
+        Map<Integer, RenewResult> failed = new HashMap<>();
+        var unused = write(
+                updates.stream().map(Update::asStatement).toList(),
+                deadline,
+                (index, failure) -> failed.put(index, new RenewResult.Failed(failure)));
+        Map<String, LockDocument> after = readAfterWrite(updates, deadline);
+        return IntStream.range(0, updates.size())
+                .mapToObj(i -> failed.getOrDefault(
+                        i,
+                        new RenewResult.Answered(updates.get(i)
+                                .documentIn(after)
+                                .ownership(updates.get(i).owner()))))
+                .toList();
+    }
+
+    /** Ends each request whose statement has failed. */
     private long write(List<BatchedRequest<Update, LockDocument>> batch, Function<Update, BsonDocument> statement) {
+        return write(
+                updates(batch).stream().map(statement).toList(),
+                BatchedRequest.latestDeadline(batch),
+                (index, failure) -> batch.get(index).failed(failure));
+    }
+
+    /** Returns how many statements have changed a stored document. */
+    private long write(
+            List<BsonDocument> statements, Deadline deadline, BiConsumer<Integer, LockBackendException> onFailure) {
         BsonDocument command = commands.named("update")
-                .append(
-                        "updates",
-                        new BsonArray(batch.stream()
-                                .map(BatchedRequest::content)
-                                .map(statement)
-                                .toList()))
+                .append("updates", new BsonArray(statements))
                 .append("ordered", BsonBoolean.FALSE);
-        BsonDocument reply = commands.write(command, BatchedRequest.latestDeadline(batch));
+        BsonDocument reply = commands.write(command, deadline);
         for (BsonValue each : reply.getArray("writeErrors", new BsonArray())) {
             var error = new MongoCommandException(each.asDocument(), new ServerAddress("primary"));
-            batch.get(each.asDocument().getNumber("index").intValue())
-                    .failed(Failures.of(error, Outcome.UNKNOWN, commands.toString()));
+            onFailure.accept(
+                    each.asDocument().getNumber("index").intValue(),
+                    Failures.of(error, Outcome.UNKNOWN, commands.toString()));
         }
         return reply.getNumber("nModified").longValue();
     }
 
-    private Map<String, LockDocument> read(List<BatchedRequest<Update, LockDocument>> batch) {
-        BsonArray ids =
-                new BsonArray(batch.stream().map(each -> each.content().id()).toList());
-        return commands.find(new BsonDocument("$in", ids), batch.size(), BatchedRequest.latestDeadline(batch)).stream()
+    private Map<String, LockDocument> read(List<Update> updates, Deadline deadline) {
+        BsonArray ids = new BsonArray(updates.stream().map(Update::id).toList());
+        return commands.find(new BsonDocument("$in", ids), updates.size(), deadline).stream()
                 .collect(Collectors.toMap(LockDocument::name, lock -> lock, (first, repeated) -> repeated));
+    }
+
+    private Map<String, LockDocument> readAfterWrite(List<Update> updates, Deadline deadline) {
+        try {
+            return read(updates, deadline);
+        } catch (LockBackendException e) {
+            throw new LockBackendException(
+                    Outcome.UNKNOWN, "the result of a write is unknown, because " + e.getMessage(), e);
+        }
+    }
+
+    private static List<Update> updates(List<BatchedRequest<Update, LockDocument>> batch) {
+        return batch.stream().map(BatchedRequest::content).toList();
     }
 
     private final class Acquires implements UpdateQueue.Sender {
@@ -97,12 +138,7 @@ final class Batches {
         @Override
         public Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch) {
             write(batch, update -> update.asStatement().append("upsert", BsonBoolean.TRUE));
-            try {
-                return read(batch);
-            } catch (LockBackendException e) {
-                throw new LockBackendException(
-                        Outcome.UNKNOWN, "the result of a write is unknown, because " + e.getMessage(), e);
-            }
+            return readAfterWrite(updates(batch), BatchedRequest.latestDeadline(batch));
         }
     }
 
@@ -119,7 +155,7 @@ final class Batches {
          */
         @Override
         public Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch) {
-            Map<String, LockDocument> before = read(batch);
+            Map<String, LockDocument> before = read(updates(batch), BatchedRequest.latestDeadline(batch));
             long expected = batch.stream()
                     .map(BatchedRequest::content)
                     .filter(update -> update.releases(update.documentIn(before)))

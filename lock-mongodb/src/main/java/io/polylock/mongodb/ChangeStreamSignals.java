@@ -69,9 +69,15 @@ final class ChangeStreamSignals implements ReleaseSignals {
 
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
+        Deadline deadline = Deadline.in(answerWithin);
+        if (commands.isBehindRouter(deadline)) {
+            throw new LockBackendException(
+                    Outcome.REFUSED,
+                    "a router holds back the signals of " + commands + " for seconds, until every shard has reported");
+        }
         Subscription subscription = listeners.add(name, listener);
         try {
-            awaitStream(name, answerWithin);
+            awaitStream(name, Duration.ofNanos(deadline.remainingNanos()));
             return subscription;
         } catch (RuntimeException | Error e) {
             subscription.close();

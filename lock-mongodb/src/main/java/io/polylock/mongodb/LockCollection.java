@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import io.polylock.LockBackendException;
 import io.polylock.mongodb.Change.Client;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.RenewResult;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
@@ -55,6 +60,20 @@ final class LockCollection {
         Update update = update(change, request);
         return EarlyTimeouts.repeat(
                 request.answerWithin(), deadline -> commands.modify(commands.findAndModify(update), deadline));
+    }
+
+    List<RenewResult> renewAll(List<LockRequest> requests) {
+        List<Update> updates =
+                requests.stream().map(request -> update(Change.RENEW, request)).toList();
+        try {
+            return requests.stream()
+                    .map(LockRequest::answerWithin)
+                    .min(Comparator.naturalOrder())
+                    .map(limit -> EarlyTimeouts.repeat(limit, deadline -> batches.renew(updates, deadline)))
+                    .orElse(List.of());
+        } catch (LockBackendException e) {
+            return Collections.nCopies(requests.size(), new RenewResult.Failed(e));
+        }
     }
 
     /** Returns the document as it was before the change, or a moment earlier. */

@@ -37,8 +37,11 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
 
     /** Whether this release would end a lease of that document. */
     boolean releases(LockDocument lock) {
-        OwnerToken owner = OwnerToken.of(variables.getString("owner").getValue());
-        return (change == Change.RELEASE_READ ? lock.membership(owner) : lock.ownership(owner)) == Ownership.HELD;
+        return (change == Change.RELEASE_READ ? lock.membership(owner()) : lock.ownership(owner())) == Ownership.HELD;
+    }
+
+    OwnerToken owner() {
+        return OwnerToken.of(variables.getString("owner").getValue());
     }
 
     LockDocument documentIn(Map<String, LockDocument> byName) {

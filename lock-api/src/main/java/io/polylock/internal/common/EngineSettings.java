@@ -66,17 +66,10 @@ public record EngineSettings(
      * @param callbacks for loss actions, and as many again to complete futures
      * @param asyncRequests for the blocking requests of asynchronous calls, and as many again for the queues of permits
      * @param asyncSteps for the steps of asynchronous calls, if the backend can answer without blocking
-     * @param singleRenewals for renewals of one lease, for each magnitude of their time limit
-     * @param batchRenewals for renewals of several leases, for each magnitude of their time limit
+     * @param renewals for each server, kind of renewal, and magnitude of its time limit
      * @param subscriptions for subscriptions to release signals
      */
-    public record Threads(
-            int callbacks,
-            int asyncRequests,
-            int asyncSteps,
-            int singleRenewals,
-            int batchRenewals,
-            int subscriptions) {}
+    public record Threads(int callbacks, int asyncRequests, int asyncSteps, int renewals, int subscriptions) {}
 
     public static final EngineSettings DEFAULTS = new EngineSettings(
             new Drift(10, Duration.ofMillis(2)),
@@ -85,7 +78,7 @@ public record EngineSettings(
             new Handovers(
                     16, Duration.ofMillis(50), Duration.ofMillis(5), Duration.ofMillis(500), Duration.ofSeconds(15)),
             new Undo(Duration.ofMillis(50), Duration.ofSeconds(2), 1_024, 16_384),
-            new Threads(2, 8, 2, 4, 2, 4));
+            new Threads(2, 8, 2, 4, 4));
 
     /** The drift for a TTL in nanoseconds, rounded up. */
     public long driftNanos(Duration ttl) {

@@ -70,13 +70,6 @@ public final class LeaseRenewer {
         return sharesRequests(lease) ? engineSettings.renewal().maxBatch() : 1;
     }
 
-    /** The number of requests for leases like this one that may be in flight to one server at the same time. */
-    int threads(ActiveLease lease) {
-        return sharesRequests(lease)
-                ? engineSettings.threads().batchRenewals()
-                : engineSettings.threads().singleRenewals();
-    }
-
     long intervalNanos(ActiveLease lease) {
         return lease.ttl().toNanos() / engineSettings.renewal().perTtl();
     }

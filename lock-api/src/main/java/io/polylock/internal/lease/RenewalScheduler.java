@@ -231,8 +231,9 @@ public final class RenewalScheduler {
         int magnitude = Math.min(key.intervalMagnitude, magnitude(leaseRenewer.longestTimeLimitNanos()));
         String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
                 + (lease.slot().isRead() ? "read-" : "") + magnitude;
-        Executor threads =
-                pools.computeIfAbsent(List.of(server, name), absent -> workers.lane(name, leaseRenewer.threads(lease)));
+        Executor threads = pools.computeIfAbsent(
+                List.of(server, name),
+                absent -> workers.lane(name, engineSettings.threads().renewals()));
         return queues.computeIfAbsent(
                 List.of(server, name, key.intervalMagnitude, key.maxSize),
                 absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new ArrayDeque<>()));

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /** The rows on PostgreSQL, MySQL and MariaDB. */
 final class SqlRows {
 
-    /** Three managers have used the old primary. Each has a pool of 8, and may have replaced a connection or two meanwhile. */
-    private static final int STALLED_SESSIONS = 30;
+    /** Three managers have used the old primary. Each has a pool of 8, and 6 more sessions for acquire requests that it has abandoned. */
+    private static final int STALLED_SESSIONS = 42;
 
     private static final String GALERA = "Galera, all nodes in the URL";
     private static final String GROUP = "Group Replication, all members in the URL";

@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
@@ -43,7 +42,7 @@ final class AbandonedStatements implements AutoCloseable {
 
     private final ConnectionTemplate connections;
     private final Dialect dialect;
-    private final LongConsumer onStall;
+    private final ConnectionSource source;
     private final Collection<Kept> unchecked = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicInteger checks = new AtomicInteger();
@@ -73,8 +72,8 @@ final class AbandonedStatements implements AutoCloseable {
 
     private record Kept(Statement statement, Runnable giveBack) {}
 
-    AbandonedStatements(ConnectionTemplate connections, Dialect dialect, LongConsumer onStall) {
-        this.onStall = onStall;
+    AbandonedStatements(ConnectionTemplate connections, Dialect dialect, ConnectionSource source) {
+        this.source = source;
         this.connections = connections;
         this.dialect = dialect;
         checker.setKeepAliveTime(1, TimeUnit.SECONDS);
@@ -125,8 +124,12 @@ final class AbandonedStatements implements AutoCloseable {
     private void checkAndSchedule() {
         List<Kept> all = takeAll();
         try {
+            boolean wasStalled = !stalled.isEmpty();
             stalled = checkInTime(all);
-            stalled.forEach(kept -> onStall.accept(kept.statement.earliestNanos));
+            stalled.forEach(kept -> source.onNoAnswer().accept(kept.statement.earliestNanos));
+            if (wasStalled && stalled.isEmpty()) {
+                source.pool().replaceConnections(); // the check may have reached a new primary, and the others have not
+            }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException | RuntimeException e) {

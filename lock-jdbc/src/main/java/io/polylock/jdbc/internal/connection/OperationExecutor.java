@@ -81,7 +81,7 @@ public final class OperationExecutor implements AutoCloseable {
         this.errors = dialect.errors();
         this.concurrent = pool.concurrency();
         this.permits = new Semaphore(concurrent, true);
-        this.abandoned = new AbandonedStatements(connections, dialect, source.onNoAnswer());
+        this.abandoned = new AbandonedStatements(connections, dialect, source);
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = DaemonThreads.onDemand("polylock-jdbc");
@@ -207,7 +207,10 @@ public final class OperationExecutor implements AutoCloseable {
     /** Looks for a new primary as after an abandoned statement, although this one still waits for its answer. */
     public void reportOverdue(long sentNanos) {
         connections.reportNoAnswer(sentNanos);
-        abandoned.add(new AbandonedStatements.Statement(OptionalLong.empty(), sentNanos, System.nanoTime()), () -> {});
+        if (abandoned.stalled() == 0) {
+            abandoned.add(
+                    new AbandonedStatements.Statement(OptionalLong.empty(), sentNanos, System.nanoTime()), () -> {});
+        }
     }
 
     /** Validates each connection before its next use, because a connection to the same server has broken. */

@@ -42,6 +42,9 @@ class StalledCommitsIT {
 
     private static final int POOL = 3;
 
+    /** The connections that are not reserved for renewals. */
+    private static final int FOR_ACQUIRING = 2;
+
     @AfterEach
     void endStall() {
         set("enabled = OFF");
@@ -99,7 +102,7 @@ class StalledCommitsIT {
 
         fillPool(backend);
 
-        assertThat(DATABASE.runningStatements()).isBetween((long) POOL, 2L * POOL);
+        assertThat(DATABASE.runningStatements()).isBetween((long) FOR_ACQUIRING, 2L * FOR_ACQUIRING);
         set("enabled = OFF");
         granted(backend, Outages.unused(Database.PATIENCE));
     }
@@ -131,7 +134,7 @@ class StalledCommitsIT {
         Supplier<LockBackendException> request = () -> failure(() -> backend.tryAcquire(Outages.unused(Outages.SHORT)));
         Eventually.until(
                 Duration.ofMinutes(1),
-                () -> String.valueOf(request.get().getMessage()).contains("has not finished " + POOL));
+                () -> String.valueOf(request.get().getMessage()).contains("has not finished " + FOR_ACQUIRING));
 
         assertThat(Stream.generate(request).limit(POOL))
                 .extracting(LockBackendException::outcome)
