@@ -130,6 +130,10 @@ class SlowStoreTest {
         while (held.size() < permits) {
             held.add(engineFixture.acquire(lock));
         }
+        engineFixture.backend.onAcquire(step -> {
+            engineFixture.blockFor(Duration.ofMillis(60));
+            return step.get();
+        });
         CompletableFuture<ReleaseOutcome> call = engineFixture.clock.fork(() -> {
             try (waiting) {
                 return waiting.lock(EngineFixture.NAME)

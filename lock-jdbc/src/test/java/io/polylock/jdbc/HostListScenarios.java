@@ -4,6 +4,7 @@ package io.polylock.jdbc;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.granted;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.util.DriverDataSource;
 import io.polylock.LockBackendException;
@@ -74,7 +75,8 @@ public final class HostListScenarios {
                 test("a data source with a list is refused", servers, HostListScenarios::refusesAnotherDataSource),
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
-                test("idle manager on a former primary", servers, HostListScenarios::leavesARestartedWriter),
+                test("idle manager on a former primary", servers, HostListScenarios::distrustsARestartedWriter),
+                test("promotion by a restart", servers, HostListScenarios::followsASwitchoverToARestartedHost),
                 test("replica made writable by mistake", servers, HostListScenarios::staysWithAWriterThatWorks),
                 test("demoted primary that restarts writable", servers, HostListScenarios::avoidsARestartedFollower));
     }
@@ -149,7 +151,7 @@ public final class HostListScenarios {
     }
 
     /** The manager sends nothing during the outage, so it meets no failure. */
-    private void leavesARestartedWriter() {
+    private void distrustsARestartedWriter() {
         Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
         second.demote();
         try (Pool.Client client = Pool.OWN.open(url, 2)) {
@@ -158,7 +160,32 @@ public final class HostListScenarios {
             second.promote();
             first.restart();
 
-            assertGrantsOn(second, client);
+            LockRequest request = Outages.unused(LIMIT);
+            for (int i = 0; i < 2; i++) {
+                var unused = catchThrowable(() -> client.backend().tryAcquire(request));
+            }
+            assertThat(isHeldOn(first, request))
+                    .as("granted on the former primary")
+                    .isFalse();
+            first.demote();
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> catchThrowable(() -> client.backend().tryAcquire(request)) == null);
+            assertThat(isHeldOn(second, request)).isTrue();
+        }
+    }
+
+    /** The backend has no chance to see the restarted host as a follower. */
+    private void followsASwitchoverToARestartedHost() {
+        Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
+        second.demote();
+        try (Pool.Client client = Pool.OWN.open(url, 2)) {
+            Eventually.until(Outages.PATIENCE, longAfterTheStart::hasPassed);
+            second.kill();
+            first.demote();
+            second.restart();
+
+            Eventually.until(Outages.PATIENCE, () -> isGrantedOn(second, client));
         }
     }
 
@@ -199,6 +226,10 @@ public final class HostListScenarios {
     private static boolean isGrantedOn(Server server, Pool.Client client) {
         LockRequest request = Outages.unused(Outages.PATIENCE);
         var unused = granted(client.backend(), request);
+        return isHeldOn(server, request);
+    }
+
+    private static boolean isHeldOn(Server server, LockRequest request) {
         try (Pool.Client direct = Pool.OWN.open(server.url(), 1)) {
             return direct.backend().release(request) == Ownership.HELD;
         }

@@ -89,7 +89,9 @@ final class PermitCall implements AcquireSteps {
 
     private Optional<LeaseHandle> search() throws InterruptedException {
         PermitSearch search = new PermitSearch(context, waiter.name(), waiter.options(), this::nanosForSearch);
+        long start = now();
         AttemptResult result = search.run(waiter.recipient());
+        queues.searchTook(now() - start);
         if (result instanceof AttemptResult.Acquired acquired) {
             return Optional.of(acquired.lease());
         }
@@ -120,7 +122,7 @@ final class PermitCall implements AcquireSteps {
         if (remaining <= 0) {
             throw timeoutException();
         }
-        long untilFinalCheck = waiter.nanosUntilFinalCheck(now, 0);
+        long untilFinalCheck = waiter.nanosUntilFinalCheck(now, queues.roundTripNanos());
         if (untilFinalCheck <= 0 && !finalCheckDone) {
             finalCheckDone = true;
             if (queues.isFirst(this)) {

@@ -8,6 +8,7 @@ import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -33,8 +34,12 @@ import java.util.concurrent.CompletableFuture;
  */
 final class PermitQueues {
 
+    /** A longer search has probably waited for a new connection. */
+    private static final long LONGEST_ROUND_TRIP_NANOS = Duration.ofMillis(125).toNanos();
+
     private final PermitContext context;
     private final Map<List<Object>, CallQueue> queues = new HashMap<>();
+    private volatile long roundTripNanos;
 
     /** Not used again after it has become empty. */
     private static final class CallQueue {
@@ -55,6 +60,15 @@ final class PermitQueues {
 
     PermitQueues(PermitContext context) {
         this.context = context;
+    }
+
+    void searchTook(long nanos) {
+        roundTripNanos = Math.min(nanos, LONGEST_ROUND_TRIP_NANOS);
+    }
+
+    /** An estimate from the last search of this manager. */
+    long roundTripNanos() {
+        return roundTripNanos;
     }
 
     /** Adds a call to its queue if other calls wait there. Returns false if there are none. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,6 +78,19 @@ class ApiSurfaceTest {
     /** Returns true for a new abstract method of an existing type, because it breaks implementations. */
     private static boolean breaksImplementations(String line, SortedSet<String> recorded) {
         String type = line.substring(0, line.indexOf(' ') + 1);
-        return line.contains(" abstract ") && recorded.stream().anyMatch(known -> known.startsWith(type));
+        return line.contains(" abstract ")
+                && recorded.stream().anyMatch(known -> known.startsWith(type))
+                && !isClosed(type);
+    }
+
+    /** Returns true for a sealed type that permits only final classes, which no application can implement. */
+    private static boolean isClosed(String type) {
+        List<String> permitted = CURRENT.stream()
+                .filter(line -> line.startsWith(type + "permits "))
+                .map(line -> ": public final class " + line.substring(line.lastIndexOf(' ') + 1))
+                .toList();
+        return !permitted.isEmpty()
+                && permitted.stream()
+                        .allMatch(declaration -> CURRENT.stream().anyMatch(line -> line.endsWith(declaration)));
     }
 }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.net.URLEncoder;
+import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Recognises the URLs with which the driver of an application's pool chooses among several servers. */
@@ -30,8 +32,10 @@ public final class HostList {
 
     /** The URL for a pool of the backend with the hosts and options of an application's pool. Must not be logged. */
     public static String urlLike(HikariDataSource pool) {
-        StringBuilder url =
-                new StringBuilder(pool.getJdbcUrl().replaceFirst("^jdbc:mariadb:sequential:", "jdbc:mariadb:"));
+        String database = Objects.requireNonNullElse(pool.getCatalog(), "");
+        StringBuilder url = new StringBuilder(pool.getJdbcUrl()
+                .replaceFirst("^jdbc:mariadb:sequential:", "jdbc:mariadb:")
+                .replaceFirst("^(jdbc:m[a-z]+://[^/?]*)/?(?=\\?|$)", "$1/" + Matcher.quoteReplacement(database)));
         pool.getDataSourceProperties().forEach((name, value) -> {
             if (url.indexOf("?" + name + "=") < 0 && url.indexOf("&" + name + "=") < 0) {
                 url.append(url.indexOf("?") < 0 ? '?' : '&')

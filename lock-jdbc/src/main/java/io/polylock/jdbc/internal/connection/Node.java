@@ -11,11 +11,19 @@ import java.util.Optional;
  *
  * @param server equal for two hosts that lead to the same server, such as two proxies
  * @param cluster equal for servers that reject each other's conflicting writes
+ * @param membership differs between the parts of a cluster that an operator has split; empty without a cluster
  * @param startSeconds the time at which the server was started, give or take a second
  * @param timeline grows with each promotion; 0 if the database has no such number
  * @param clock the reading of the server's clock
  */
-public record Node(Role role, String server, Optional<String> cluster, long startSeconds, long timeline, Clock clock) {
+public record Node(
+        Role role,
+        String server,
+        Optional<String> cluster,
+        String membership,
+        long startSeconds,
+        long timeline,
+        Clock clock) {
 
     public enum Role {
         /** Can commit. */

@@ -30,9 +30,10 @@ import java.util.stream.Stream;
  *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
  *   <li>Each new connection asks its server whether it still can commit.
  *   <li>If it cannot, the next host that the {@link Succession} permits becomes the writer. No further statement goes to the former one.
- *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if it has
- *       restarted, or if it stalls for seconds, because the other managers must come to the same conclusion.
- *   <li>Outside a cluster the other hosts are asked every few seconds, so that a promotion can be told from a restart.
+ *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if it
+ *       stalls for seconds, because the other managers must come to the same conclusion. They cannot if it has restarted during a
+ *       promotion, so nothing is granted then.
+ *   <li>Outside a cluster all hosts are asked every few seconds, so that a promotion can be told from a restart.
  * </ol>
  */
 final class SingleWriter implements Connector {
@@ -50,6 +51,7 @@ final class SingleWriter implements Connector {
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
     private volatile Optional<Succession> writer = Optional.empty();
     private volatile long chosenNanos = System.nanoTime();
+    private Deadline nextReport = Deadline.in(Duration.ZERO);
     private volatile boolean doubted;
     private volatile boolean isStalled;
     private volatile Deadline stalledFrom = Deadline.in(Duration.ZERO);
@@ -136,7 +138,7 @@ final class SingleWriter implements Connector {
         boolean hasFailed = !survey.nodes().containsKey(current.host())
                 || current.confirm(survey.node(current.host())) != Role.WRITER;
         boolean leavesForPeer = hasFailed || doubted;
-        boolean leavesForPromoted = hasFailed || current.hasRestarted() || (isStalled && !stalledUntil.hasPassed());
+        boolean leavesForPromoted = hasFailed || (isStalled && !stalledUntil.hasPassed());
         doubted = false;
         current.learn(survey);
         List<String> candidates = Stream.concat(
@@ -146,8 +148,27 @@ final class SingleWriter implements Connector {
         if (moveToFirst(candidates, survey)) {
             return true;
         }
-        current.report(survey);
+        if (hasFailed) {
+            reportUnproven(current, survey);
+            return false;
+        }
+        Optional<String> contender = current.contender(survey);
+        if (contender.isPresent()) {
+            evictConnections.run();
+            throw twoWriters(current.host(), contender.get());
+        }
+        current.stayDespiteRivals(survey);
         return false;
+    }
+
+    private void reportUnproven(Succession current, Survey survey) {
+        if (nextReport.hasPassed() && !current.rivals(survey).isEmpty()) {
+            nextReport = Deadline.in(Duration.ofMinutes(1));
+            SafeLog.log(
+                    Level.WARNING,
+                    "the manager does not move to " + current.rivals(survey) + ", which may lack the locks of "
+                            + current.host() + "; restart the application if that host is the primary");
+        }
     }
 
     /** Returns false if there is no candidate. */
@@ -179,10 +200,9 @@ final class SingleWriter implements Connector {
     }
 
     private static void requireAgreement(String one, String other, Survey survey) throws SQLException {
-        if (!survey.node(one).sharesDataWith(survey.node(other))) {
-            throw ConnectionErrors.unsafeSetup(
-                    "has two writable hosts that are not one cluster, " + one + " and " + other
-                            + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
+        if (!survey.node(one).sharesDataWith(survey.node(other))
+                || !survey.node(one).membership().equals(survey.node(other).membership())) {
+            throw twoWriters(one, other);
         }
         Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
         if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
@@ -201,7 +221,8 @@ final class SingleWriter implements Connector {
 
     /** Asks more often while a host is down or writable, because it may become a follower and be promoted soon after. */
     private void watchLater(Succession current, Survey last) {
-        boolean isCalm = last.nodes().keySet().containsAll(current.others())
+        boolean isCalm = last.has(current.host(), Role.WRITER)
+                && last.nodes().keySet().containsAll(current.others())
                 && current.rivals(last).isEmpty();
         try {
             if (!current.isCluster()) {
@@ -213,17 +234,10 @@ final class SingleWriter implements Connector {
     }
 
     private void watch(Succession current) {
-        Survey survey = hosts.survey(current.others());
-        boolean hasRivals = !current.rivals(survey).isEmpty();
-        Survey whole = hasRivals ? hosts.survey(hosts.names()) : survey;
+        Survey survey = hosts.survey(hosts.names());
         synchronized (this) {
-            if (writer.orElseThrow() != current) {
-                return;
-            }
             try {
-                if (!hasRivals) {
-                    current.learn(survey);
-                } else if (decide(current, whole)) {
+                if (writer.orElseThrow() != current || decide(current, survey)) {
                     return;
                 }
             } catch (SQLException refused) {
@@ -245,6 +259,12 @@ final class SingleWriter implements Connector {
                 .min(Comparator.comparing(
                         failure -> String.valueOf(failure.getSQLState()).startsWith("08")))
                 .orElseGet(SingleWriter::noWriter);
+    }
+
+    private static SQLException twoWriters(String one, String other) {
+        return ConnectionErrors.unsafeSetup(
+                "has two writable hosts that are not one cluster, " + one + " and " + other
+                        + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
     }
 
     private static SQLException noWriter() {

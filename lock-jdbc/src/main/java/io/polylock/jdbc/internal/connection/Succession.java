@@ -17,7 +17,7 @@ import java.util.Set;
 /**
  * A writer, and the hosts that may succeed it. Being writable is not enough, because a former primary that has restarted is writable
  * and lacks the newer locks. A successor is a peer, which shares its data with the writer, or was promoted: it has a later timeline, or was
- * seen as a follower and has not restarted since. Thread-safe.
+ * seen as a follower and has not restarted since, or has become writable only when the writer was demoted. Thread-safe.
  */
 final class Succession {
 
@@ -27,7 +27,13 @@ final class Succession {
     // guarded by this
     private final Set<String> proxies = new HashSet<>();
     private final Map<String, Node> followers = new HashMap<>();
-    private final Set<String> reported = new HashSet<>();
+
+    /** The hosts that were writable at the same time as the writer. */
+    private final Set<String> competitors = new HashSet<>();
+
+    /** A promoted host to which other managers may have moved while the writer restarted. */
+    private Optional<String> contender = Optional.empty();
+
     private Node writer;
 
     /** The writer when all other hosts were last known not to compete with it. */
@@ -77,11 +83,12 @@ final class Succession {
         survey.nodes().forEach((other, node) -> {
             if (node.role() == Role.FOLLOWER) {
                 followers.put(other, node);
-                reported.remove(other);
+                competitors.remove(other);
+                contender = contender.filter(known -> !known.equals(other));
             }
             if (node.server().equals(writer.server())) {
                 proxies.add(other);
-            } else if (survey.nodes().containsKey(host)) {
+            } else if (survey.has(host, Role.WRITER)) {
                 proxies.remove(other);
             }
         });
@@ -105,23 +112,35 @@ final class Succession {
 
     synchronized List<String> promoted(Survey survey) {
         return rivals(survey).stream()
-                .filter(other -> !isCluster() && wasPromoted(other, survey.node(other)))
+                .filter(other -> !isCluster() && wasPromoted(other, survey))
                 .toList();
     }
 
-    /** Warns once of each rival, when the manager stays where it is. */
-    synchronized void report(Survey survey) {
-        rivals(survey).stream()
-                .filter(reported::add)
-                .forEach(
-                        other -> SafeLog.log(
-                                Level.WARNING,
-                                "the host " + other + " is writable, but may lack the locks of " + host
-                                        + ", so the manager does not move there; make it read-only, or restart the application if it is the primary"));
+    /** Returns a promoted host if the writer has restarted, and so may be a former primary. Both are writable then. */
+    synchronized Optional<String> contender(Survey survey) {
+        if (hasRestarted()) {
+            contender = contender.or(() -> promoted(survey).stream().findFirst());
+        }
+        return contender;
     }
 
-    private boolean wasPromoted(String other, Node node) {
-        return node.timeline() > writer.timeline()
+    /** To be called if the manager stays with a writer that can commit. Warns once of each rival. */
+    synchronized void stayDespiteRivals(Survey survey) {
+        rivals(survey).stream()
+                .filter(competitors::add)
+                .forEach(other -> SafeLog.log(
+                        Level.WARNING,
+                        "the host " + other + " is writable, but the manager keeps its locks on " + host
+                                + ", which is writable too; make the one that is not the primary read-only"));
+    }
+
+    private boolean wasPromoted(String other, Survey survey) {
+        Node node = survey.node(other);
+        boolean isSwitchover = survey.has(host, Role.FOLLOWER)
+                && survey.node(host).hasSameStartAs(writer)
+                && !competitors.contains(other);
+        return isSwitchover
+                || node.timeline() > writer.timeline()
                 || Optional.ofNullable(followers.get(other))
                         .filter(node::hasSameStartAs)
                         .isPresent();

@@ -24,7 +24,9 @@ final class MySqlNode {
             'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name')""";
 
     private static final String STATUS =
-            "SHOW GLOBAL STATUS WHERE Variable_name IN ('Uptime', 'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_local_state')";
+            """
+            SHOW GLOBAL STATUS WHERE Variable_name IN ('Uptime', 'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_local_state',
+            'wsrep_cluster_conf_id', 'wsrep_incoming_addresses')""";
 
     private static final String SYNCED = "4";
 
@@ -57,7 +59,9 @@ final class MySqlNode {
                     && "NONE".equals(values.get("wsrep_reject_queries"));
             role = canCommit ? role : Role.FOLLOWER;
         }
-        return new Node(role, server, cluster, start, 0, clock);
+        String membership =
+                values.getOrDefault("wsrep_cluster_conf_id", "") + values.getOrDefault("wsrep_incoming_addresses", "");
+        return new Node(role, server, cluster, membership, start, 0, clock);
     }
 
     static boolean isGalera(Connection connection) throws SQLException {

@@ -104,7 +104,7 @@ public final class PostgresSession {
                 ResultSet row = statement.executeQuery(SERVER)) {
             row.next();
             Node.Clock clock = Node.Clock.read(asked, (long) row.getDouble(2));
-            return new Node(role, row.getString(1), Optional.empty(), (long) row.getDouble(1), timeline, clock);
+            return new Node(role, row.getString(1), Optional.empty(), "", (long) row.getDouble(1), timeline, clock);
         }
     }
 

@@ -36,7 +36,8 @@ class HostListTest {
     @Test
     void theUrlOfTheBackendHasTheOptionsOfThePool() {
         try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setJdbcUrl("jdbc:mariadb:sequential://a,b/shop?sslMode=trust");
+            pool.setJdbcUrl("jdbc:mariadb:sequential://a,b?sslMode=trust");
+            pool.setCatalog("shop");
             pool.addDataSourceProperty("sslMode", "disable");
             pool.addDataSourceProperty("password", "a b&c");
 
