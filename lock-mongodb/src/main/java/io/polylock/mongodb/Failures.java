@@ -18,6 +18,7 @@ final class Failures {
     private static final int BAD_VALUE = 2;
     private static final int UNAUTHORIZED = 13;
     private static final int AUTHENTICATION_FAILED = 18;
+    private static final int ILLEGAL_OPERATION = 20;
     private static final int NAMESPACE_NOT_FOUND = 26;
     private static final int DOCUMENT_VALIDATION_FAILURE = 121;
     private static final int COMMAND_NOT_SUPPORTED_ON_VIEW = 166;
@@ -45,6 +46,9 @@ final class Failures {
             return refused(
                     "the login for " + place + " failed; check the user, the password and authSource, which is the"
                             + " database of the user and often admin");
+        }
+        if (code == ILLEGAL_OPERATION && String.valueOf(failure.getMessage()).contains("shard key")) {
+            return refused(place + " has a shard key that a grant changes; shard it by _id or not at all");
         }
         return switch (code) {
             // These messages of the server may repeat the command, with its owner token.

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.bson.BsonDocument;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -121,6 +122,25 @@ class MongoClusterIT {
         CLUSTER.shardCollection("byOwner", "owner");
         try (LockBackend backend = MongoLockBackend.of(rightRouter.getDatabase("byOwner"))) {
             LockBackendException refusal = failure(() -> backend.tryAcquire(request("a")));
+
+            assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
+            assertThat(refusal).hasMessageEndingWith("shard it by _id or not at all");
+        }
+    }
+
+    /** All ranges are on one shard, so the check of the collection passes. */
+    @Test
+    void aShardKeyThatAGrantChangesIsRefused() {
+        rightRouter
+                .getDatabase("admin")
+                .runCommand(BsonDocument.parse("{shardCollection: 'byRange.polylock', key: {owner: 1}}"));
+        try (LockBackend backend = MongoLockBackend.of(rightRouter.getDatabase("byRange"))) {
+            LockBackendException refusal = failure(() -> {
+                LockRequest first = request("a");
+                backend.tryAcquire(first);
+                backend.release(first);
+                backend.tryAcquire(request("a"));
+            });
 
             assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
             assertThat(refusal).hasMessageEndingWith("shard it by _id or not at all");
