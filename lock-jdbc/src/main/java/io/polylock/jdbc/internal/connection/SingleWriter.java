@@ -41,6 +41,9 @@ final class SingleWriter implements Connector {
     /** Less than the drift of the default TTL. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
 
+    /** A statement that ended earlier may have waited for a locked table, which a session of the pool does for up to 1.5 s. */
+    private static final Duration BEYOND_LOCK_TIMEOUT = Duration.ofMillis(1_700);
+
     private static final Duration STALL = Duration.ofSeconds(3);
 
     /** Statements without an answer belong to one stall if they are at most this far apart. */
@@ -99,7 +102,7 @@ final class SingleWriter implements Connector {
 
     /** Reports a statement without an answer. One that was sent to a former writer says nothing about this one. */
     void doubt(long sentNanos) {
-        if (sentNanos - chosenNanos > 0) {
+        if (sentNanos - chosenNanos > 0 && new Deadline(sentNanos).plus(BEYOND_LOCK_TIMEOUT).hasPassed()) {
             if (stalledUntil.hasPassed()) {
                 stalledFrom = Deadline.in(STALL);
             }
