@@ -24,6 +24,7 @@ import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +104,9 @@ final class FaultyBackend implements LockBackend {
     volatile Fault onRelease = Fault.NONE;
     volatile Fault onHandOver = Fault.NONE;
     volatile Fault onSubscribe = Fault.NONE;
+
+    /** The faults of the single renewals of some locks, by name. */
+    volatile Map<String, Fault> onRenewOf = Map.of();
 
     /** Receives each release signal of the store. Running it delivers the signal to the manager. */
     volatile Consumer<Runnable> onSignal = Runnable::run;
@@ -199,7 +203,9 @@ final class FaultyBackend implements LockBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return renewing(() -> backend.renew(request));
+        return onRenewOf
+                .getOrDefault(request.name().value(), Fault.NONE)
+                .around(() -> renewing(() -> backend.renew(request)));
     }
 
     private Ownership renewing(Supplier<Ownership> request) {

@@ -16,10 +16,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -125,13 +125,9 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
     void los13_aHangingRenewalAffectsOneLease() throws Exception {
         FaultyBackend backend = environment().faultyBackend(Set.of(BatchRenewal.class));
         LockManager manager = environment().manager(backend);
-        AtomicInteger renewals = new AtomicInteger();
-        backend.onRenew = new FaultyBackend.Fault() {
+        FaultyBackend.Fault hang = new FaultyBackend.Fault() {
             @Override
             public <T> T around(Supplier<T> request) {
-                if (renewals.getAndIncrement() > 0) {
-                    return request.get();
-                }
                 time().elapse(ttl());
                 return FaultyBackend.Fault.LOSE_REQUEST.around(request);
             }
@@ -143,6 +139,7 @@ abstract class LeaseSurvivalRules extends WaitingRuleGroup {
             Lease lease = acquireRenewedLease(manager, ttl());
             lease.onLost(losses::add);
             leases.add(lease);
+            backend.onRenewOf = Map.of(leases.get(0).lockName(), hang);
         }
 
         time().elapse(ttl().multipliedBy(5).dividedBy(4));

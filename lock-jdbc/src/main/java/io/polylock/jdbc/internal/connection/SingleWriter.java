@@ -102,7 +102,8 @@ final class SingleWriter implements Connector {
 
     /** Reports a statement without an answer. One that was sent to a former writer says nothing about this one. */
     void doubt(long sentNanos) {
-        if (sentNanos - chosenNanos > 0 && new Deadline(sentNanos).plus(BEYOND_LOCK_TIMEOUT).hasPassed()) {
+        if (sentNanos - chosenNanos > 0
+                && new Deadline(sentNanos).plus(BEYOND_LOCK_TIMEOUT).hasPassed()) {
             if (stalledUntil.hasPassed()) {
                 stalledFrom = Deadline.in(STALL);
             }
