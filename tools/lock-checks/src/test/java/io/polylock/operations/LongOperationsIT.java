@@ -10,6 +10,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the rows that {@link OperationsIT} leaves out, because the gate has no time for them. */
 @Tag("full")
+@Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 class LongOperationsIT {
 

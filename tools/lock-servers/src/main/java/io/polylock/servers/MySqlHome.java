@@ -89,6 +89,7 @@ record MySqlHome(Path directory, Path server) {
             command.addAll(List.of("--initialize-insecure", "--init-file=" + statements));
         }
         command.add("--datadir=" + data);
+        command.add("--tmpdir=" + data.getParent()); // a server that starts deletes the temporary tables in its tmpdir
         return command;
     }
 

@@ -291,7 +291,7 @@ final class ConnectionTemplate {
         if (pending.deadline().hasPassed() || !pending.start()) {
             throw errors.deadlinePassed();
         }
-        Deadline longWait = Deadline.in(LONG_WAIT);
+        long sentNanos = System.nanoTime();
         try {
             return dialect.execute(borrowed, pending);
         } catch (SQLException e) {
@@ -299,8 +299,8 @@ final class ConnectionTemplate {
             if (failure.outcome() == Outcome.UNKNOWN) {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
-                if (longWait.hasPassed()) {
-                    reportNoAnswer(longWait.minus(LONG_WAIT).nanos());
+                if (System.nanoTime() - sentNanos >= LONG_WAIT.toNanos()) {
+                    reportNoAnswer(sentNanos);
                 }
                 if (e instanceof NotSentException) {
                     throw errors.noConnection(e);

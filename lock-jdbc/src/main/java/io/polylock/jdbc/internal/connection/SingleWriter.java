@@ -41,24 +41,12 @@ final class SingleWriter implements Connector {
     /** Less than the drift of the default TTL. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
 
-    /** A statement that ended earlier may have waited for a locked table, which a session of the pool does for up to 1.5 s. */
-    private static final Duration BEYOND_LOCK_TIMEOUT = Duration.ofMillis(1_700);
-
-    private static final Duration STALL = Duration.ofSeconds(3);
-
-    /** Statements without an answer belong to one stall if they are at most this far apart. */
-    private static final Duration STALL_GAP = Duration.ofSeconds(10);
-
     private final Hosts hosts;
     private final ScheduledExecutorService watcher = DaemonThreads.timer("polylock-jdbc-hosts");
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
     private volatile Optional<Succession> writer = Optional.empty();
-    private volatile long chosenNanos = System.nanoTime();
+    private volatile Doubts doubts = new Doubts();
     private Deadline nextReport = Deadline.in(Duration.ZERO);
-    private volatile boolean doubted;
-    private volatile boolean isStalled;
-    private volatile Deadline stalledFrom = Deadline.in(Duration.ZERO);
-    private volatile Deadline stalledUntil = stalledFrom;
     private volatile Runnable evictConnections = () -> {};
 
     SingleWriter(Hosts hosts) {
@@ -92,7 +80,7 @@ final class SingleWriter implements Connector {
             return openOnWriter();
         }
         Role role = current.confirm(contact.node());
-        if (role == Role.WRITER && !doubted && !current.hasRestarted()) {
+        if (role == Role.WRITER && !doubts.hasNew() && !current.hasRestarted()) {
             return keep(contact, role);
         }
         BorrowedConnection.abort(contact.connection());
@@ -100,17 +88,9 @@ final class SingleWriter implements Connector {
         return openOnWriter();
     }
 
-    /** Reports a statement without an answer. One that was sent to a former writer says nothing about this one. */
+    /** Reports a statement without an answer. */
     void doubt(long sentNanos) {
-        if (sentNanos - chosenNanos > 0
-                && new Deadline(sentNanos).plus(BEYOND_LOCK_TIMEOUT).hasPassed()) {
-            if (stalledUntil.hasPassed()) {
-                stalledFrom = Deadline.in(STALL);
-            }
-            stalledUntil = Deadline.in(STALL_GAP);
-            isStalled = stalledFrom.hasPassed();
-            doubted = true;
-        }
+        doubts.add(sentNanos);
     }
 
     void close() {
@@ -141,9 +121,9 @@ final class SingleWriter implements Connector {
     private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
         boolean hasFailed = !survey.nodes().containsKey(current.host())
                 || current.confirm(survey.node(current.host())) != Role.WRITER;
-        boolean leavesForPeer = hasFailed || doubted;
-        boolean leavesForPromoted = hasFailed || (isStalled && !stalledUntil.hasPassed());
-        doubted = false;
+        boolean leavesForPeer = hasFailed || doubts.hasNew();
+        boolean leavesForPromoted = hasFailed || doubts.showStall();
+        doubts.markHandled();
         current.learn(survey);
         List<String> candidates = Stream.concat(
                         leavesForPeer ? current.peers(survey).stream() : Stream.empty(),
@@ -191,10 +171,7 @@ final class SingleWriter implements Connector {
         boolean isSameData = writer.filter(former -> former.peers(survey).contains(next.host()))
                 .isPresent();
         writer = Optional.of(next);
-        chosenNanos = System.nanoTime();
-        doubted = false;
-        isStalled = false;
-        stalledUntil = Deadline.in(Duration.ZERO);
+        doubts = new Doubts();
         evictConnections.run();
         if (!isSameData) {
             closeOpened();
