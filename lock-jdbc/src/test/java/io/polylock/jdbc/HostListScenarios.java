@@ -189,14 +189,21 @@ public final class HostListScenarios {
         }
     }
 
-    private void staysWithAWriterThatWorks() {
+    private void staysWithAWriterThatWorks() throws IOException {
         second.demote();
         try (LogCapture log = LogCapture.of(Level.WARNING);
-                Pool.Client client = Pool.OWN.open(url, 2)) {
+                Firewall firewall = new Firewall(first.url());
+                Pool.Client client = Pool.OWN.open(listOf(firewall.url(), second.url()), 2)) {
             second.promote();
 
             Eventually.until(Outages.PATIENCE, () -> log.messages().stream()
                     .anyMatch(message -> message.contains(Firewall.address(second.url()) + " is writable")));
+            for (int i = 0; i < 3; i++) {
+                var unused = granted(client.backend(), Outages.unused(Outages.PATIENCE));
+                firewall.dropSilently();
+                var unusedFailure =
+                        catchThrowable(() -> client.backend().tryAcquire(Outages.unused(Duration.ofSeconds(2))));
+            }
             assertGrantsOn(first, client);
         }
     }

@@ -18,6 +18,7 @@ import java.util.Optional;
  */
 public record Node(
         Role role,
+        Commits commits,
         String server,
         Optional<String> cluster,
         String membership,
@@ -32,6 +33,12 @@ public record Node(
         FOLLOWER,
         /** Would commit without its cluster, or never finish a commit. */
         DETACHED
+    }
+
+    public enum Commits {
+        ALONE,
+        /** They stall when the replica is promoted. */
+        WITH_REPLICA
     }
 
     /** Asks the server of a connection. Needs no rights. */

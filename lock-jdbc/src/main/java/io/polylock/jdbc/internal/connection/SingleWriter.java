@@ -30,9 +30,9 @@ import java.util.stream.Stream;
  *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
  *   <li>Each new connection asks its server whether it still can commit.
  *   <li>If it cannot, the next host that the {@link Succession} permits becomes the writer. No further statement goes to the former one.
- *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if it
- *       stalls for seconds, because the other managers must come to the same conclusion. They cannot if it has restarted during a
- *       promotion, so nothing is granted then.
+ *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if its
+ *       commits need a replica and stall for seconds, because the other managers must come to the same conclusion. They cannot if it has
+ *       restarted during a promotion, so nothing is granted then.
  *   <li>Outside a cluster all hosts are asked every few seconds, so that a promotion can be told from a restart.
  * </ol>
  */
@@ -122,7 +122,8 @@ final class SingleWriter implements Connector {
         boolean hasFailed = !survey.nodes().containsKey(current.host())
                 || current.confirm(survey.node(current.host())) != Role.WRITER;
         boolean leavesForPeer = hasFailed || doubts.hasNew();
-        boolean leavesForPromoted = hasFailed || doubts.showStall();
+        boolean leavesForPromoted =
+                hasFailed || (doubts.showStall() && survey.node(current.host()).commits() == Node.Commits.WITH_REPLICA);
         doubts.markHandled();
         current.learn(survey);
         List<String> candidates = Stream.concat(

@@ -21,7 +21,8 @@ final class MySqlNode {
     private static final String VARIABLES =
             """
             SHOW VARIABLES WHERE Variable_name IN ('timestamp', 'read_only', 'hostname', 'port', 'server_id', 'server_uuid', 'server_uid',
-            'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name')""";
+            'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name', 'rpl_semi_sync_master_enabled',
+            'rpl_semi_sync_source_enabled')""";
 
     private static final String STATUS =
             """
@@ -61,7 +62,17 @@ final class MySqlNode {
         }
         String membership =
                 values.getOrDefault("wsrep_cluster_conf_id", "") + values.getOrDefault("wsrep_incoming_addresses", "");
-        return new Node(role, server, cluster, membership, start, 0, clock);
+        boolean isSemiSynchronous = "ON".equals(values.get("rpl_semi_sync_master_enabled"))
+                || "ON".equals(values.get("rpl_semi_sync_source_enabled"));
+        return new Node(
+                role,
+                isSemiSynchronous ? Node.Commits.WITH_REPLICA : Node.Commits.ALONE,
+                server,
+                cluster,
+                membership,
+                start,
+                0,
+                clock);
     }
 
     static boolean isGalera(Connection connection) throws SQLException {

@@ -36,7 +36,8 @@ public final class PostgresSession {
     private static final String SERVER =
             """
             SELECT pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()),
-                   pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000
+                   pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000,
+                   pg_catalog.current_setting('synchronous_standby_names') <> ''
             """;
 
     /** The name of a file of the log begins with its timeline. */
@@ -104,7 +105,9 @@ public final class PostgresSession {
                 ResultSet row = statement.executeQuery(SERVER)) {
             row.next();
             Node.Clock clock = Node.Clock.read(asked, (long) row.getDouble(2));
-            return new Node(role, row.getString(1), Optional.empty(), "", (long) row.getDouble(1), timeline, clock);
+            Node.Commits commits = row.getBoolean(3) ? Node.Commits.WITH_REPLICA : Node.Commits.ALONE;
+            return new Node(
+                    role, commits, row.getString(1), Optional.empty(), "", (long) row.getDouble(1), timeline, clock);
         }
     }
 

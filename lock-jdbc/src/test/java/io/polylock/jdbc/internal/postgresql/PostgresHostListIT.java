@@ -13,6 +13,7 @@ import io.polylock.servers.PostgresPair;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,18 @@ class PostgresHostListIT {
 
                 assertThat(granted(client.backend(), fresh("after"))).isGreaterThan(before);
             }
+        }
+    }
+
+    @Test
+    void theBackendLeavesAPrimaryWhoseSynchronousStandbyWasPromoted() {
+        try (PostgresPair pair = PostgresPair.start();
+                Pool.Client client = Pool.OWN.open(pair.urlOfBoth(), 2)) {
+            pair.cutOffPrimary();
+            pair.promoteReplica();
+
+            assertThat(granted(client.backend(), Outages.unused(Duration.ofSeconds(2))))
+                    .isPositive();
         }
     }
 
