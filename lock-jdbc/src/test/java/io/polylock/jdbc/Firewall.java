@@ -14,6 +14,8 @@ public final class Firewall implements AutoCloseable {
 
     private final AtomicInteger drops = new AtomicInteger();
     private final AtomicInteger serverPort = new AtomicInteger();
+    private final AtomicInteger opened = new AtomicInteger();
+    private final AtomicInteger dropped = new AtomicInteger();
     private final FaultProxy proxy;
 
     private final String url;
@@ -46,6 +48,17 @@ public final class Firewall implements AutoCloseable {
         drops.incrementAndGet();
     }
 
+    /** Discards all requests on the next connection that opens, and returns its number. */
+    int dropNextConnection() {
+        dropped.set(opened.get() + 1);
+        return dropped.get();
+    }
+
+    /** The number of the last connection. */
+    int opened() {
+        return opened.get();
+    }
+
     /** Closes all connections, and accepts no more. */
     void cut() {
         proxy.close();
@@ -57,7 +70,7 @@ public final class Firewall implements AutoCloseable {
     }
 
     private RequestReader reader() {
-        int dropsAtOpening = drops.get();
+        int dropsAtOpening = opened.incrementAndGet() == dropped.get() ? -1 : drops.get();
         byte[] chunk = new byte[8_192];
         return (in, copy) -> {
             int length = in.read(chunk);

@@ -204,6 +204,8 @@ public final class HostListScenarios {
                 var unusedFailure =
                         catchThrowable(() -> client.backend().tryAcquire(Outages.unused(Duration.ofSeconds(2))));
             }
+            int lost = firewall.dropNextConnection();
+            Eventually.until(Outages.PATIENCE, () -> firewall.opened() > lost + 2);
             assertGrantsOn(first, client);
         }
     }

@@ -119,6 +119,10 @@ final class SingleWriter implements Connector {
 
     /** Returns true if the writer has changed. A writer that is missing in the survey is unreachable. */
     private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
+        if (!survey.nodes().containsKey(current.host()) && current.hasCompetitors()) {
+            // the other managers stay while the writer works, so one lost attempt to connect must not move this one
+            survey.nodes().putAll(hosts.survey(List.of(current.host())).nodes());
+        }
         boolean hasFailed = !survey.nodes().containsKey(current.host())
                 || current.confirm(survey.node(current.host())) != Role.WRITER;
         boolean leavesForPeer = hasFailed || doubts.hasNew();

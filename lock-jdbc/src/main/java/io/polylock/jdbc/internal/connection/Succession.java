@@ -73,6 +73,10 @@ final class Succession {
         return now.role();
     }
 
+    synchronized boolean hasCompetitors() {
+        return !competitors.isEmpty();
+    }
+
     /** Whether the writer has restarted, and a follower may have been promoted meanwhile. */
     synchronized boolean hasRestarted() {
         return !isCluster() && !writer.hasSameStartAs(unrivalled);
