@@ -148,12 +148,6 @@ final class ConnectionTemplate {
         }
     }
 
-    /** Lets the own pool open new connections, which may reach another server. */
-    void reportNoAnswer(long sentNanos) {
-        source.onNoAnswer().accept(sentNanos);
-        source.pool().replaceConnections();
-    }
-
     /** Validates each connection before use for the next 10 s. */
     void validateConnections() {
         validating.set();
@@ -300,7 +294,8 @@ final class ConnectionTemplate {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
                 if (System.nanoTime() - sentNanos >= LONG_WAIT.toNanos()) {
-                    reportNoAnswer(sentNanos);
+                    source.onNoAnswer().accept(sentNanos);
+                    source.pool().replaceConnections();
                 }
                 if (e instanceof NotSentException) {
                     throw errors.noConnection(e);

@@ -206,7 +206,6 @@ public final class OperationExecutor implements AutoCloseable {
 
     /** Looks for a new primary as after an abandoned statement, although this one still waits for its answer. */
     public void reportOverdue(long sentNanos) {
-        connections.reportNoAnswer(sentNanos);
         if (abandoned.stalled() == 0) {
             abandoned.add(
                     new AbandonedStatements.Statement(OptionalLong.empty(), sentNanos, System.nanoTime()), () -> {});

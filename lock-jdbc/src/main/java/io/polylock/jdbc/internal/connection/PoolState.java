@@ -92,7 +92,7 @@ public final class PoolState {
     }
 
     /** Whether this backend has created the pool. */
-    boolean isOwn() {
+    public boolean isOwn() {
         return ownPoolFailure.isPresent();
     }
 

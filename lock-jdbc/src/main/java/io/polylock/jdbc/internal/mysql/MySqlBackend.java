@@ -59,7 +59,7 @@ public final class MySqlBackend implements TableBackend {
         this.acquireQueue = executor.acquireQueue(shared.acquire());
         this.releaseQueue = executor.releaseQueue(shared.release());
         this.cleanup = new IdleRowCleanup(new MySqlRowDeletion(table, timed), executor, settings.retention());
-        MySqlBatchRenewal batches = new MySqlBatchRenewal(table, timed, executor, errors.general());
+        MySqlBatchRenewal batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
         this.renewals = new RunningRenewals(executor, batches::requireUnlocked);
         this.closeConnections = connections.onClose();
         this.description = server + ", table " + MySqlTable.shown(settings.table());

@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.internal.connection.ConnectionErrors;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.connection.PoolState;
 import io.polylock.jdbc.internal.table.Renewals;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
@@ -28,7 +29,8 @@ import java.util.stream.Collectors;
  * Renews several leases in one statement. If that fails, a row may be locked, so it is repeated for the rows that are not. Another
  * statement finds out which leases were not renewed. Thread-safe.
  */
-record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecutor executor, ConnectionErrors errors)
+record MySqlBatchRenewal(
+        MySqlTable table, TimedStatements timed, OperationExecutor executor, ConnectionErrors errors, PoolState pool)
         implements BatchRenewal {
 
     /** One locked row may delay the other renewals for this part of the time. */
@@ -41,9 +43,7 @@ record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecu
         }
         Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
         try {
-            int count = executor.run(
-                    deadline,
-                    (connection, end) -> renew(connection, requests, end.share(WAIT_PARTS, Duration.ZERO), end));
+            int count = executor.run(deadline, (connection, end) -> renew(connection, requests, rowWaitEnd(end), end));
             return count == requests.size()
                     ? Collections.nCopies(count, new RenewResult.Answered(Ownership.HELD))
                     : results(requests, request -> new RenewResult.Answered(Ownership.HELD), deadline);
@@ -52,6 +52,12 @@ record MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecu
                     ? Renewals.allFailed(requests, e)
                     : renewUnlocked(requests, e, deadline);
         }
+    }
+
+    /** The own pool's sessions end a wait by themselves. A cancel request would also fail a statement that only waits for a replica. */
+    private Deadline rowWaitEnd(Deadline deadline) {
+        Deadline share = deadline.share(WAIT_PARTS, Duration.ZERO);
+        return pool.isOwn() && share.remainingNanos() > MySqlSession.LOCK_WAIT.toNanos() ? deadline : share;
     }
 
     /**

@@ -22,6 +22,9 @@ import java.util.OptionalLong;
  */
 public final class MySqlSession {
 
+    /** The longest wait of the own pool's sessions for a row or a table, and the least that the server permits. */
+    static final Duration LOCK_WAIT = Duration.ofSeconds(1);
+
     private static final int TRANSACTION_IN_PROGRESS = 1568;
 
     private static final List<DriverValue> ID = List.of(
@@ -56,7 +59,7 @@ public final class MySqlSession {
                 && ((flags & ServerStatus.AUTOCOMMIT) != 0 || !connection.getAutoCommit());
     }
 
-    /** Lets the server end a wait for a row or a table after 1 s, the least that it permits. Only for the backend's own pool. */
+    /** Sets {@link #LOCK_WAIT}. Only for the backend's own pool. */
     static void setUp(Connection opened) throws SQLException {
         execute(
                 opened,

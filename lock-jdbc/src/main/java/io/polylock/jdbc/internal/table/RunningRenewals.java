@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -57,6 +59,10 @@ public final class RunningRenewals {
             Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
             executor.reportOverdue(firstStart);
             beforeRepetition.accept(repeated, deadline);
+            if (repeated.stream().noneMatch(request -> startNanos.containsKey(request.owner()))) {
+                throw new LockBackendException(
+                        Outcome.NOT_APPLIED, "the renewal was not repeated, because the first one has just ended");
+            }
             Duration left = Duration.ofNanos(Math.max(1, deadline.remainingNanos()));
             return renewal.apply(requests.stream()
                     .map(request -> request.withAnswerWithin(left))
