@@ -33,11 +33,12 @@ final class MongoRows {
                         Expected.noHarm(20)),
                 lag(5, Expected.noHarm(20)),
                 new Row<>(
-                        SHARDED,
-                        "the clock of one router jumps ahead by 60 s",
-                        MongoClusterDeployment::withShardedCollection,
-                        MongoClusterDeployment::advanceClockOfRouter,
-                        Expected.noHarm(10)));
+                                SHARDED,
+                                "the clock of one router jumps ahead by 60 s",
+                                MongoClusterDeployment::withShardedCollection,
+                                MongoClusterDeployment::advanceClockOfRouter,
+                                Expected.noHarm(10))
+                        .alone());
     }
 
     static Stream<Row<?>> outsideTheGate() {
@@ -52,25 +53,28 @@ final class MongoRows {
                         Expected.noHarm(35)),
                 lag(40, Expected.noHarm(55)),
                 new Row<>(
-                        SHARDED,
-                        "`replSetStepDown` on a shard",
-                        cluster,
-                        MongoClusterDeployment::stepDown,
-                        Expected.noHarm(15)),
+                                SHARDED,
+                                "`replSetStepDown` on a shard",
+                                cluster,
+                                MongoClusterDeployment::stepDown,
+                                Expected.noHarm(15))
+                        .alone(),
                 new Row<>(
-                        SHARDED,
-                        "primary of a shard killed",
-                        cluster,
-                        MongoClusterDeployment::killPrimary,
-                        Expected.noHarm(25)));
+                                SHARDED,
+                                "primary of a shard killed",
+                                cluster,
+                                MongoClusterDeployment::killPrimary,
+                                Expected.noHarm(25))
+                        .alone());
     }
 
     private static Row<?> lag(int seconds, Expected expected) {
         return new Row<>(
-                "MongoDB",
-                "both secondaries 4 s behind for " + seconds + " s",
-                () -> new MongoDeployment("", Traffic.LIGHT),
-                (set, trial) -> set.lag(trial, Duration.ofSeconds(seconds)),
-                expected);
+                        "MongoDB",
+                        "both secondaries 4 s behind for " + seconds + " s",
+                        () -> new MongoDeployment("", Traffic.LIGHT),
+                        (set, trial) -> set.lag(trial, Duration.ofSeconds(seconds)),
+                        expected)
+                .alone();
     }
 }

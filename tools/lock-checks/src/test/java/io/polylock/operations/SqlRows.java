@@ -59,45 +59,52 @@ final class SqlRows {
                         DatabaseDeployment::promoteWhileCutOff,
                         Expected.noHarm(15).leavingConnections(STALLED_SESSIONS)),
                 new Row<>(
-                        setup,
-                        "acknowledgements %s s late for %s s"
-                                .formatted(LaggingDeployment.LAG.toSeconds(), LaggingDeployment.LENGTH.toSeconds()),
-                        () -> new LaggingDeployment(routedPair),
-                        LaggingDeployment::lag,
-                        Expected.noHarm(50)),
+                                setup,
+                                "acknowledgements %s s late for %s s"
+                                        .formatted(
+                                                LaggingDeployment.LAG.toSeconds(),
+                                                LaggingDeployment.LENGTH.toSeconds()),
+                                () -> new LaggingDeployment(routedPair),
+                                LaggingDeployment::lag,
+                                Expected.noHarm(50))
+                        .alone(),
                 new Row<>(
-                        setup + ", both hosts in the URL",
-                        "primary killed, promotion, former primary returns writable",
-                        () -> new TwoHostsDeployment(pair.get()),
-                        TwoHostsDeployment::failOverAndRestartFormerPrimary,
-                        Expected.noHarm(15)));
+                                setup + ", both hosts in the URL",
+                                "primary killed, promotion, former primary returns writable",
+                                () -> new TwoHostsDeployment(pair.get()),
+                                TwoHostsDeployment::failOverAndRestartFormerPrimary,
+                                Expected.noHarm(15))
+                        .alone());
     }
 
     static Stream<Row<?>> galeraOfTheGate() {
         return Stream.of(new Row<>(
-                GALERA,
-                "node in use cut off",
-                GaleraDeployment::new,
-                GaleraDeployment::cutOffNodeInUse,
-                Expected.noHarm(15)));
+                        GALERA,
+                        "node in use cut off",
+                        GaleraDeployment::new,
+                        GaleraDeployment::cutOffNodeInUse,
+                        Expected.noHarm(15))
+                .alone());
     }
 
     static Stream<Row<?>> galeraOutsideTheGate() {
         return Stream.of(new Row<>(
-                GALERA,
-                "rolling restart",
-                GaleraDeployment::new,
-                GaleraDeployment::restartOneByOne,
-                Expected.noHarm(10)));
+                        GALERA,
+                        "rolling restart",
+                        GaleraDeployment::new,
+                        GaleraDeployment::restartOneByOne,
+                        Expected.noHarm(10))
+                .alone());
     }
 
     static Stream<Row<?>> groupOfTheGate() {
         return Stream.of(new Row<>(
-                GROUP,
-                "`group_replication_set_as_primary`",
-                () -> new GroupDeployment(Traffic.LIGHT),
-                GroupDeployment::switchOver,
-                Expected.noHarm(10)));
+                        GROUP,
+                        "`group_replication_set_as_primary`",
+                        () -> new GroupDeployment(Traffic.LIGHT),
+                        GroupDeployment::switchOver,
+                        Expected.noHarm(10))
+                .alone());
     }
 
     /** With default timeouts, a group needs more than 20 s to replace a primary. Leases with the default TTL may not survive that. */
@@ -106,12 +113,13 @@ final class SqlRows {
         Supplier<GroupDeployment> servers =
                 () -> new GroupDeployment(new Traffic(Duration.ofSeconds(60), Traffic.LIGHT.slowdown()));
         return Stream.of(
-                new Row<>(setup, "primary killed", servers, GroupDeployment::killPrimary, Expected.noHarm(35)),
+                new Row<>(setup, "primary killed", servers, GroupDeployment::killPrimary, Expected.noHarm(35)).alone(),
                 new Row<>(
-                        setup,
-                        "primary cut off, packets dropped",
-                        servers,
-                        GroupDeployment::cutOffPrimary,
-                        Expected.noHarm(35).leavingConnections(STALLED_SESSIONS)));
+                                setup,
+                                "primary cut off, packets dropped",
+                                servers,
+                                GroupDeployment::cutOffPrimary,
+                                Expected.noHarm(35).leavingConnections(STALLED_SESSIONS))
+                        .alone());
     }
 }
