@@ -48,7 +48,7 @@ final class RequestChecker {
 
     /**
      * Sends a request, and fails the schedule if another request of the same lease is pending. Undos may overlap with it, and so may two
-     * renewals, or one that is overdue.
+     * renewals, or one that is overdue or overtaken.
      */
     <T> T sendAlone(String operation, LockRequest request, Supplier<T> sending) {
         if (schedule.running() && schedule.current().name.contains(" undo#")) {
@@ -66,7 +66,10 @@ final class RequestChecker {
         try {
             return sending.get();
         } finally {
-            pendingRequests.remove(pending);
+            pendingRequests
+                    .subList(0, pendingRequests.indexOf(pending) + 1)
+                    .removeIf(other -> other.equals(pending)
+                            || (other.owner.equals(pending.owner) && other.operation.equals("renew")));
         }
     }
 }

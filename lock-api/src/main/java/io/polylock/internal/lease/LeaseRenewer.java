@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
 public final class LeaseRenewer {
@@ -46,7 +47,7 @@ public final class LeaseRenewer {
      */
     record Report(List<ActiveLease> renewed, List<ActiveLease> failed, Optional<LockBackendException> failure) {}
 
-    private record Renewal(ActiveLease lease, LockRequest request, Validity validity) {}
+    private record Renewal(ActiveLease lease, LockRequest request, Validity validity, int share) {}
 
     public LeaseRenewer(LockBackend backend, LockClock clock, EngineSettings engineSettings, Duration answerWithin) {
         this.backend = backend;
@@ -85,7 +86,7 @@ public final class LeaseRenewer {
     }
 
     /** Leaves the end of the validity to another attempt, because the pool of the backend may have only one connection. */
-    private long longTimeLimitNanos(ActiveLease lease) {
+    long longTimeLimitNanos(ActiveLease lease) {
         long remaining = lease.remainingNanos();
         long usual = longestTimeLimitNanos();
         return Math.min(remaining - Math.min(remaining / 4, 2 * usual), LONG_PER_USUAL * usual);
@@ -98,16 +99,17 @@ public final class LeaseRenewer {
             leases.forEach(lease -> prepare(lease, timeLimit).ifPresent(renewals::add));
             return apply(renewals, send(renewals));
         } finally {
-            renewals.forEach(renewal -> renewal.lease.requestPermit().endShare());
+            renewals.forEach(renewal -> renewal.lease.requestPermit().endShare(renewal.share));
         }
     }
 
     /** Shares the permit of a lease for a renewal. Ends that at once if the lease is over, because its release may wait for it. */
     private Optional<Renewal> prepare(ActiveLease lease, TimeLimit timeLimit) {
         long usual = timeLimitNanos(lease);
-        if (usual <= 0
-                || lease.phase() != LeaseState.Phase.HELD
-                || !lease.requestPermit().tryShare(usual)) {
+        OptionalInt share = usual > 0 && lease.phase() == LeaseState.Phase.HELD
+                ? lease.requestPermit().tryShare(usual)
+                : OptionalInt.empty();
+        if (share.isEmpty()) {
             return Optional.empty();
         }
         Optional<Renewal> renewal = Optional.empty();
@@ -117,12 +119,12 @@ public final class LeaseRenewer {
                 LockRequest request = lease.renewalRequest(Duration.ofNanos(nanos));
                 Validity validity = Validity.startingNow(clock, request.ttl(), engineSettings);
                 lease.renewalSent();
-                renewal = Optional.of(new Renewal(lease, request, validity));
+                renewal = Optional.of(new Renewal(lease, request, validity, share.getAsInt()));
             }
             return renewal;
         } finally {
             if (renewal.isEmpty()) {
-                lease.requestPermit().endShare();
+                lease.requestPermit().endShare(share.getAsInt());
             }
         }
     }

@@ -178,7 +178,7 @@ public final class RenewalScheduler {
             scheduleNextAttempt(
                     byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()),
                     key.maxSize,
-                    lease -> lease.remainingNanos() / 2);
+                    lease -> Math.min(lease.remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease)));
             byTimeLimit.forEach(
                     (timeLimit, leases) -> startRequests(queue(server, key, leases.get(0), timeLimit), leases));
         });

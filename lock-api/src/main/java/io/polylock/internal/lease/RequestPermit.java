@@ -5,10 +5,11 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * Orders the requests of one lease. Renewals share the permit. A release or an extension takes it alone, so that it overtakes no renewal,
- * except one that has had no answer for the usual time limit. Thread-safe.
+ * except one that has had no answer for the usual time limit, or that another has overtaken. Thread-safe.
  */
 final class RequestPermit {
 
@@ -16,23 +17,28 @@ final class RequestPermit {
     private final List<LockClock.Pause> waiting = new ArrayList<>();
     private boolean taken;
     private int renewals;
+    private int lastShare;
     private long renewalsOverdueNanos;
 
     RequestPermit(LockClock clock) {
         this.clock = clock;
     }
 
-    synchronized boolean tryShare(long usualTimeLimitNanos) {
+    /** Returns the number of the share, or empty if the permit is taken. */
+    synchronized OptionalInt tryShare(long usualTimeLimitNanos) {
         if (taken) {
-            return false;
+            return OptionalInt.empty();
         }
         renewals++;
         renewalsOverdueNanos = clock.nanoTime() + usualTimeLimitNanos;
-        return true;
+        return OptionalInt.of(++lastShare);
     }
 
-    synchronized void endShare() {
+    synchronized void endShare(int share) {
         renewals--;
+        if (share == lastShare) {
+            renewalsOverdueNanos = clock.nanoTime(); // it has overtaken the others
+        }
         waiting.forEach(LockClock.Pause::wake);
     }
 
