@@ -22,7 +22,9 @@ final class RequestChecker {
     private final Map<Long, OwnerToken> ownersByToken = new HashMap<>();
     private final List<Pending> pendingRequests = new ArrayList<>();
 
-    private record Pending(OwnerToken owner, String operation, long sentNanos) {}
+    private int requests;
+
+    private record Pending(OwnerToken owner, String operation, long sentNanos, int number) {}
 
     RequestChecker(Schedule schedule) {
         this.schedule = schedule;
@@ -54,7 +56,7 @@ final class RequestChecker {
         if (schedule.running() && schedule.current().name.contains(" undo#")) {
             return sending.get();
         }
-        Pending pending = new Pending(request.owner(), operation, schedule.now());
+        Pending pending = new Pending(request.owner(), operation, schedule.now(), ++requests);
         for (Pending other : pendingRequests) {
             boolean mayOverlap = other.operation.equals("renew")
                     && (operation.equals("renew") || pending.sentNanos - other.sentNanos >= OVERDUE_NANOS);
@@ -66,10 +68,10 @@ final class RequestChecker {
         try {
             return sending.get();
         } finally {
-            pendingRequests
-                    .subList(0, pendingRequests.indexOf(pending) + 1)
-                    .removeIf(other -> other.equals(pending)
-                            || (other.owner.equals(pending.owner) && other.operation.equals("renew")));
+            pendingRequests.remove(pending);
+            pendingRequests.removeIf(other -> other.number < pending.number
+                    && other.owner.equals(pending.owner)
+                    && other.operation.equals("renew"));
         }
     }
 }
