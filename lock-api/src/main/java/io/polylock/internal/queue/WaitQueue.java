@@ -205,7 +205,7 @@ final class WaitQueue {
         }
         waiter.finalCheckDone = true;
         if (!headSchedule.hasSignals() || headSchedule.nanosSinceRequest(now) > SHORT_WAIT_NANOS) {
-            headSchedule.requestNow(now);
+            askAgain(now);
         }
         return timeoutReason.startInspection() ? new WaitStep.Inspect(id) : nextStep(waiter, now);
     }
