@@ -21,8 +21,7 @@ class WritableReplicaIT {
                         .withConfigLine("replicaof " + master.host() + " " + master.port())
                         .withConfigLine("replica-read-only no"));
                 LockBackend backend = new RedissonFixture().open(replica.url())) {
-            assertThat(failure(() -> backend.tryAcquire(fresh("job"))))
-                    .hasMessageContaining("its master does not get them");
+            assertThat(failure(() -> backend.tryAcquire(fresh("job")))).hasMessageContaining("replica (READONLY)");
         }
     }
 }

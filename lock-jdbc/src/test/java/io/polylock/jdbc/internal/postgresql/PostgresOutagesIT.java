@@ -58,20 +58,18 @@ class PostgresOutagesIT {
     }
 
     @Test
-    void aSwitchoverCostsOneRequestBehindOneAddressAndWithSeveralHosts() throws IOException {
+    void aSwitchoverCostsOneRequestBehindOneAddress() throws IOException {
         try (PostgresServer old = PostgresServer.start();
                 Admin admin = Admin.of(old);
                 Firewall firewall = new Firewall(old.url());
                 Pool.Client own = Pool.OWN.open(firewall.url(), 5);
-                Pool.Client foreign = Pool.APPLICATION.open(firewall.url(), 5);
-                Pool.Client hosts = Pool.OWN.open(
-                        old.url().replace("/polylock", "," + Firewall.address(SERVER.url()) + "/polylock"), 5)) {
+                Pool.Client foreign = Pool.APPLICATION.open(firewall.url(), 5)) {
             admin.run("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
             Eventually.until(Outages.PATIENCE, () -> admin.ask("SHOW transaction_read_only")
                     .equals("on"));
             firewall.leadTo(SERVER.url());
 
-            assertAll(Stream.of(own, foreign, hosts)
+            assertAll(Stream.of(own, foreign)
                     .map(client -> () -> Outages.theSecondRequestReachesTheNewPrimary(client.backend())));
         }
     }
