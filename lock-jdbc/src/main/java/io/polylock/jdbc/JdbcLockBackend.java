@@ -52,7 +52,7 @@ public final class JdbcLockBackend implements LockBackend {
      * MariaDB in the database of the connection. Does not connect.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
-     *     least two connections
+     *     least two connections. {@link #of(DataSource, JdbcOptions)} describes a pool with several hosts
      */
     public static JdbcLockBackend of(DataSource dataSource) {
         return of(dataSource, JdbcOptions.DEFAULTS);

@@ -195,7 +195,7 @@ final class WaitQueue {
     }
 
     /**
-     * Prepares the end of a wait without another planned request: finds out who holds the lock, and asks once more, because a
+     * Prepares the end of a wait without another planned request: reads the holder of the lock, and asks once more, because a
      * signal may be late. With signals, a request that was sent just now is enough.
      */
     private WaitStep finalCheck(Waiter waiter, long now) {
