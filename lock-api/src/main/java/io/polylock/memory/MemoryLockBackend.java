@@ -48,7 +48,7 @@ public final class MemoryLockBackend implements LockBackend {
     private final MemoryStore store;
     private final Runnable whenClosed;
     private final Features features = new Features();
-    private final ReadLeases readers = new Readers();
+    private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
     private final SplitPhase splitPhase = new MemorySplitPhase(this, features, features);
     private final Async async = new Async();
     private volatile boolean closed;
@@ -78,18 +78,31 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return send(() -> store.signals()
-                .ask(request.name().value(), this, () -> store.records().acquire(request)));
+        return send(() -> store.signals().ask(request.name().value(), this, () -> acquire(request)));
+    }
+
+    private Acquisition acquire(LockRequest request) {
+        return request.isRead()
+                ? signalIfGroupChanges(request.name(), () -> store.records().acquireRead(request))
+                : store.records().acquire(request);
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return send(() -> store.records().renew(request));
+        return send(() -> request.isRead()
+                ? store.records().renewRead(request)
+                : store.records().renew(request));
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return send(() -> signalIfReleased(request.name(), store.records().release(request)));
+        return send(() -> request.isRead()
+                ? signalIfGroupChanges(request.name(), () -> store.records().releaseRead(request))
+                : signalIfReleased(request.name(), store.records().release(request)));
+    }
+
+    private void holdBackReaders(LockRequest request) {
+        boolean unused = send(() -> store.records().holdBackReaders(request));
     }
 
     @Override
@@ -155,35 +168,6 @@ public final class MemoryLockBackend implements LockBackend {
 
     private static LockBackendException noAnswer() {
         return new LockBackendException(Outcome.UNKNOWN, "no answer from the memory store");
-    }
-
-    private final class Readers implements ReadLeases {
-
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            return send(() -> store.signals()
-                    .ask(
-                            request.name().value(),
-                            MemoryLockBackend.this,
-                            () -> signalIfGroupChanges(
-                                    request.name(), () -> store.records().acquireRead(request))));
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            return send(() -> store.records().renewRead(request));
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            return send(() ->
-                    signalIfGroupChanges(request.name(), () -> store.records().releaseRead(request)));
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            boolean unused = send(() -> store.records().holdBackReaders(request));
-        }
     }
 
     /** Returns stages that are complete, because the store does not wait. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
+import io.polylock.LockMode;
 import io.polylock.internal.common.Checks;
 import java.time.Duration;
 import java.util.Objects;
@@ -28,6 +29,30 @@ public record LockRequest(LockName name, OwnerToken owner, String label, Duratio
         Checks.label(label);
         Checks.ttl(ttl);
         Checks.answerWithin(answerWithin);
+    }
+
+    /**
+     * Returns whether the owner reads or writes. A manager sends the mode READ only to a backend that has asked for it with
+     * {@link ReadLeases#of}. The mode belongs to the {@link #owner}, and {@code equals} does not compare it.
+     */
+    public LockMode mode() {
+        return owner.mode();
+    }
+
+    /** Returns whether the {@link #mode} is READ. */
+    public boolean isRead() {
+        return mode() == LockMode.READ;
+    }
+
+    /**
+     * Returns this request with another mode.
+     *
+     * @param other the mode
+     */
+    public LockRequest withMode(LockMode other) {
+        return Objects.requireNonNull(other, "mode") == mode()
+                ? this
+                : new LockRequest(name, owner.withMode(other), label, ttl, answerWithin);
     }
 
     /** Returns the TTL in milliseconds: 10 to 31,536,000,000. It is rounded up, so that no lease ends early. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
+import io.polylock.LockMode;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Objects;
@@ -16,15 +17,19 @@ public final class OwnerToken {
 
     private final String value;
 
-    private OwnerToken(String value) {
+    /** Travels with the token, so that a wrapper which builds a new {@link LockRequest} keeps it. Not compared, and not stored. */
+    private final LockMode mode;
+
+    private OwnerToken(String value, LockMode mode) {
         this.value = value;
+        this.mode = mode;
     }
 
     /** Creates a token from the secure random source of the system. */
     public static OwnerToken random() {
         byte[] bits = new byte[BYTES];
         RANDOM.nextBytes(bits);
-        return new OwnerToken(HexFormat.of().formatHex(bits));
+        return new OwnerToken(HexFormat.of().formatHex(bits), LockMode.WRITE);
     }
 
     /**
@@ -37,12 +42,20 @@ public final class OwnerToken {
         if (!Objects.requireNonNull(value, "value").matches("[0-9a-f]{32}")) {
             throw new IllegalArgumentException("an owner token must be 32 lower-case hexadecimal digits");
         }
-        return new OwnerToken(value);
+        return new OwnerToken(value, LockMode.WRITE);
     }
 
     /** Returns the whole token as 32 lower-case hexadecimal digits. Must be sent to the store only. */
     public String value() {
         return value;
+    }
+
+    LockMode mode() {
+        return mode;
+    }
+
+    OwnerToken withMode(LockMode other) {
+        return new OwnerToken(value, other);
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.polylock.spi;
 
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * Leases that hold a lock together. They form a group, which is one ordinary holder for all other operations, also for clients without
@@ -21,6 +22,9 @@ import java.time.Duration;
  *
  * <p>The record of a lock holds either one writer or a group, so every exclusive grant replaces the group. A wrapper
  * that changes requests or names must implement this feature itself or hide it, because readers would bypass it.
+ *
+ * <p>A backend should declare {@link #of}. If it implements the methods itself, each request of a reader occupies a thread, and
+ * renewals of readers share no request.
  */
 public non-sealed interface ReadLeases extends BackendFeature {
 
@@ -37,6 +41,28 @@ public non-sealed interface ReadLeases extends BackendFeature {
      */
     static String label(int members) {
         return "readers (" + members + ")";
+    }
+
+    /**
+     * Returns the feature of a backend that serves readers in its ordinary operations. For a request whose {@link LockRequest#mode} is
+     * READ, the operations of the backend, of its {@link AsyncRequests} and of its {@link BatchRenewal} do what {@link #tryAcquireRead},
+     * {@link #renewRead} and {@link #releaseRead} describe. A batch may have both modes, and several readers of one lock.
+     *
+     * @param backend the backend that declares the feature
+     * @param holdBackReaders performs {@link #holdBackReaders}
+     */
+    static ReadLeases of(LockBackend backend, Consumer<LockRequest> holdBackReaders) {
+        return new ReadersByMode(backend, holdBackReaders);
+    }
+
+    /**
+     * Returns whether this feature was created by {@link #of} for that very object. Only then does the manager send requests with the
+     * mode READ to the operations of the backend.
+     *
+     * @param backend the backend with which the manager was opened
+     */
+    default boolean usesOperationsOf(LockBackend backend) {
+        return false;
     }
 
     /**
