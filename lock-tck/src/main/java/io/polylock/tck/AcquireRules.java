@@ -181,14 +181,14 @@ abstract class AcquireRules extends RuleGroup {
         LockBackend backend = environment().backend();
         List<String> names = new ArrayList<>(List.of("Aa", "BB", "AaAa", "BBBB", "AaBB", "a", "A", "a ", "a:b", "a/b"));
         names.replaceAll(name -> environment().newLockName() + name);
-        int more = environment().freeLock() == FreeLock.NEW ? 200 : 20;
+        int more = environment().variant().freeLock() == FreeLock.NEW ? 200 : 20;
         for (int i = 0; i < more; i++) {
             names.add(environment().newLockName());
         }
         String prefix = environment().newLockName();
         names.addAll(List.of(prefix + "Aa", prefix + "BB", prefix + "aa", prefix + "Aa "));
 
-        prepare(backend, names, environment().freeLock());
+        prepare(backend, names, environment().variant().freeLock());
 
         long start = time().nanos();
         List<LockRequest> held = names.stream()

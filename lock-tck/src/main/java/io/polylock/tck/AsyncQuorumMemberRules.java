@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -44,10 +43,6 @@ abstract class AsyncQuorumMemberRules extends RuleGroup {
 
     private AsyncQuorumMember async(LockBackend backend) {
         return environment().feature(backend, AsyncQuorumMember.class);
-    }
-
-    private <T> T answer(CompletionStage<T> stage) {
-        return threads().join(stage.toCompletableFuture(), TestTime.TIMEOUT.multipliedBy(2));
     }
 
     @Test

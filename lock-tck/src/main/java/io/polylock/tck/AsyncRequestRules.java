@@ -12,6 +12,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.Fencing;
@@ -59,11 +60,9 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     private LockRequest newRequest() {
-        return environment().request(environment().newLockName(), TestTime.LONG_TTL);
-    }
-
-    private <T> T answer(CompletionStage<T> stage) {
-        return threads().join(stage.toCompletableFuture(), TestTime.TIMEOUT.multipliedBy(2));
+        return environment()
+                .request(environment().newLockName(), TestTime.LONG_TTL)
+                .withMode(leaseKind().mode());
     }
 
     @Test
@@ -316,13 +315,18 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
 
     @Test
     @BackendRule
+    @OnEveryKindOfLease
     @DisplayName(
             "ARQ-7 MUST answer renewals and releases while acquire requests keep arriving, with 512 of them in flight")
     void arq7_acquiresStarveNoHolder() {
         LockBackend backend = environment().backend();
         AsyncRequests async = async(backend);
-        LockRequest first = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
-        LockRequest second = acquire(backend, environment().newLockName(), TestTime.LONG_TTL);
+        if (leaseKind().mode() == LockMode.READ) {
+            environment().requireReadersByMode(backend);
+        }
+        LockRequest first = newRequest();
+        LockRequest second = newRequest();
+        List.of(first, second).forEach(holder -> assertGranted(backend.tryAcquire(holder)));
         CompletableFuture<Boolean> flooded = new CompletableFuture<>();
         AtomicBoolean over = new AtomicBoolean();
         WorkerThread<Boolean> flood = threads().start(() -> flood(async, flooded, over));

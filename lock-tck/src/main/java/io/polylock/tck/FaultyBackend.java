@@ -92,6 +92,9 @@ final class FaultyBackend implements LockBackend {
     final AtomicInteger handovers = new AtomicInteger();
     final AtomicInteger answeredHoldBacks = new AtomicInteger();
 
+    /** The number of requests for renewals. Unlike {@link #renews}, it counts a batch once. */
+    final AtomicInteger renewalRequests = new AtomicInteger();
+
     /** Whether an inspection has used up its time limit. */
     volatile boolean inspectionTimedOut;
 
@@ -210,6 +213,7 @@ final class FaultyBackend implements LockBackend {
 
     private Ownership renewing(Supplier<Ownership> request) {
         renews.incrementAndGet();
+        renewalRequests.incrementAndGet();
         return onRenew.around(request);
     }
 
@@ -264,8 +268,11 @@ final class FaultyBackend implements LockBackend {
         };
     }
 
-    /** Holding back readers is a part of acquiring, and has its fault. */
+    /** Readers take the same path through the manager as without this wrapper. */
     private ReadLeases withFaults(ReadLeases feature) {
+        if (feature.usesOperationsOf(backend)) {
+            return ReadLeases.of(this, request -> holdingBack(feature, request));
+        }
         return new ReadLeases() {
             @Override
             public Acquisition tryAcquireRead(LockRequest request) {
@@ -284,13 +291,18 @@ final class FaultyBackend implements LockBackend {
 
             @Override
             public void holdBackReaders(LockRequest request) {
-                onAcquire.around(() -> recordingFailure(request, sent -> {
-                    feature.holdBackReaders(sent);
-                    return sent;
-                }));
-                answeredHoldBacks.incrementAndGet();
+                holdingBack(feature, request);
             }
         };
+    }
+
+    /** Holding back readers is a part of acquiring, and has its fault. */
+    private void holdingBack(ReadLeases feature, LockRequest request) {
+        onAcquire.around(() -> recordingFailure(request, sent -> {
+            feature.holdBackReaders(sent);
+            return sent;
+        }));
+        answeredHoldBacks.incrementAndGet();
     }
 
     private Inspection recordingTimeouts(Inspection feature) {
@@ -329,6 +341,7 @@ final class FaultyBackend implements LockBackend {
             @Override
             public List<RenewResult> renewAll(List<LockRequest> requests) {
                 renews.addAndGet(requests.size());
+                renewalRequests.incrementAndGet();
                 return onRenew.around(() -> feature.renewAll(requests));
             }
         };

@@ -14,11 +14,15 @@ public final class FeatureAbsentException extends TestAbortedException {
     private final String feature;
 
     FeatureAbsentException(Class<? extends BackendFeature> feature) {
-        super("feature absent: " + feature.getSimpleName());
-        this.feature = feature.getSimpleName();
+        this(feature.getSimpleName());
     }
 
-    /** Returns the simple name of the feature's type. */
+    FeatureAbsentException(String feature) {
+        super("feature absent: " + feature);
+        this.feature = feature;
+    }
+
+    /** Returns the simple name of the feature's type, or {@code ReadLeases.of} if the backend implements the methods for readers itself. */
     public String feature() {
         return feature;
     }

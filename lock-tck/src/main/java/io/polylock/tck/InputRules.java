@@ -106,7 +106,7 @@ abstract class InputRules extends RuleGroup {
         String longestInBytes = unique + "\uD83D\uDD12".repeat(254 - unique.length());
         names.addAll(List.of(longestInBytes + "a", longestInBytes + "b"));
 
-        prepare(backend, names, environment().freeLock());
+        prepare(backend, names, environment().variant().freeLock());
 
         long start = time().nanos();
         List<LockRequest> held = names.stream()

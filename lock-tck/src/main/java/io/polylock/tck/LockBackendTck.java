@@ -362,6 +362,14 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @DisplayName("Readers in batches and asynchronous requests")
+    class ReadMode extends ReadModeRules {
+        ReadMode() {
+            super(LockBackendTck.this::environment);
+        }
+    }
+
+    @Nested
     @DisplayName("Leaders")
     class Leaders extends LeaderRules {
         Leaders() {

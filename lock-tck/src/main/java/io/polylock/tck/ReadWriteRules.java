@@ -37,7 +37,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
@@ -84,10 +83,6 @@ abstract class ReadWriteRules extends WaitingRuleGroup {
                 }))
                 .toList();
         return senders.stream().map(sender -> answer(sender.result())).toList();
-    }
-
-    private <T> T answer(CompletionStage<T> stage) {
-        return threads().join(stage.toCompletableFuture(), TestTime.TIMEOUT.multipliedBy(2));
     }
 
     private static boolean isGranted(Acquisition answer) {

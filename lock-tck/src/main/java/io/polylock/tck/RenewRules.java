@@ -241,7 +241,7 @@ abstract class RenewRules extends RuleGroup {
         assertHeld(backend.release(last));
     }
 
-    private static List<RenewResult> renewAll(BatchRenewal batch, List<LockRequest> requests) {
+    static List<RenewResult> renewAll(BatchRenewal batch, List<LockRequest> requests) {
         List<RenewResult> results =
                 assertDoesNotThrow(() -> batch.renewAll(requests), "a batch of " + requests.size() + " renewals");
         assertEquals(requests.size(), results.size(), "results of a batch");

@@ -14,7 +14,8 @@ final class Requests {
     }
 
     static LockRequest withOwner(LockRequest request, OwnerToken owner) {
-        return new LockRequest(request.name(), owner, request.label(), request.ttl(), request.answerWithin());
+        return new LockRequest(request.name(), owner, request.label(), request.ttl(), request.answerWithin())
+                .withMode(request.mode());
     }
 
     /**

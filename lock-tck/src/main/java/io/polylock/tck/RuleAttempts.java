@@ -14,7 +14,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs a rule, and repeats it if an observation came too late.
+ * Runs each {@link Variant} of a rule, and repeats it if an observation came too late. If a feature is absent, the first
+ * variant skips the rule, and any other variant is left out.
  *
  * <ol>
  *   <li>Every failure of the rule is final, however busy the machine was.
@@ -66,21 +67,21 @@ final class RuleAttempts implements InvocationInterceptor {
         };
         FaultHistory history = FaultHistory.of(context);
         group.environment().reportFaultsTo(fault -> history.add(fault, id(context)));
-        List<FreeLock> states = rule.getExecutable().isAnnotationPresent(OnEveryFreeLock.class)
-                ? List.of(FreeLock.values())
-                : List.of(FreeLock.NEW);
+        List<Variant> variants = Variant.of(rule.getExecutable());
 
         List<TooLateException> neverInTime = new ArrayList<>();
-        for (FreeLock state : states) {
+        for (Variant variant : variants) {
             try {
-                repeatWhileLate(test, group.environment(), state, context);
+                repeatWhileLate(test, group.environment(), variant, context);
             } catch (TooLateException late) {
-                neverInTime.add(late); // the next state may still show a violation
+                neverInTime.add(late); // the next variant may still show a violation
             } catch (TestAbortedException skipped) {
-                throw skipped;
+                if (!(skipped instanceof FeatureAbsentException) || variant.equals(Variant.FIRST)) {
+                    throw skipped;
+                }
             } catch (Throwable failure) {
-                if (states.size() > 1) {
-                    failure.addSuppressed(new RuleContext("the rule ran on " + state));
+                if (variants.size() > 1) {
+                    failure.addSuppressed(new RuleContext("the rule ran " + variant.describe(rule.getExecutable())));
                 }
                 history.describe().map(RuleContext::new).ifPresent(failure::addSuppressed);
                 throw failure;
@@ -92,9 +93,9 @@ final class RuleAttempts implements InvocationInterceptor {
     }
 
     private static void repeatWhileLate(
-            Executable test, TckEnvironment environment, FreeLock state, ExtensionContext context) throws Throwable {
+            Executable test, TckEnvironment environment, Variant variant, ExtensionContext context) throws Throwable {
         for (int attempt = 1; ; attempt++) {
-            environment.beginAttempt(attempt, state);
+            environment.beginAttempt(attempt, variant);
             try {
                 execute(test, environment.time());
                 return;

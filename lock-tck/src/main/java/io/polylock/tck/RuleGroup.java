@@ -12,12 +12,14 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import io.polylock.tck.history.Findings;
 import io.polylock.tck.history.HistoryChecker;
 import io.polylock.tck.history.Hold;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -56,10 +59,10 @@ abstract class RuleGroup {
     private static final Duration CLOCK_STEP = Duration.ofMillis(1);
 
     /** The TTL of a lock that is acquired only to let it expire. */
-    private static final Duration BRIEF_TTL = Duration.ofMillis(50);
+    static final Duration BRIEF_TTL = Duration.ofMillis(50);
 
     /** The time after the end of a TTL at which the rules take a lock as expired. */
-    private static final Duration AFTER_EXPIRY = Duration.ofMillis(100);
+    static final Duration AFTER_EXPIRY = Duration.ofMillis(100);
 
     /**
      * The time after its limit in which a request may still end. A client waits briefly to learn the outcome (a quorum 100 ms), its timer
@@ -93,6 +96,30 @@ abstract class RuleGroup {
         return new LeaseChecks(environment());
     }
 
+    /** The kind of lease that this attempt tests; see {@link OnEveryKindOfLease}. */
+    LeaseKind leaseKind() {
+        return environment().variant().leaseKind();
+    }
+
+    /** The kind of call that this attempt tests; see {@link OnEveryKindOfCall}. */
+    CallKind callKind() {
+        return environment().variant().callKind();
+    }
+
+    /** Creates a client. Skips the variant of the rule if the backend does not offer its kind of lease. */
+    FaultyBackend clientForLeaseKind() {
+        FaultyBackend backend = environment().faultyBackend();
+        if (leaseKind().mode() == LockMode.READ) {
+            environment().feature(backend, ReadLeases.class);
+        }
+        return backend;
+    }
+
+    /** Waits for a stage that the time limit of a request ends. */
+    <T> T answer(CompletionStage<T> stage) {
+        return threads().join(stage.toCompletableFuture(), TestTime.TIMEOUT.multipliedBy(2));
+    }
+
     /** The allowance for clocks that run at different rates. */
     static Duration drift(Duration ttl) {
         return ttl.dividedBy(100).plusMillis(2);
@@ -110,7 +137,7 @@ abstract class RuleGroup {
     List<String> freeLocks(LockBackend backend, int count) {
         List<String> names =
                 Stream.generate(environment()::newLockName).limit(count).toList();
-        prepare(backend, names, environment().freeLock());
+        prepare(backend, names, environment().variant().freeLock());
         return names;
     }
 

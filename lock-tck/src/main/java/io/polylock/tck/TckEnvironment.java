@@ -14,6 +14,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReadLeases;
 import io.polylock.tck.internal.WallClockAgent;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -43,7 +44,7 @@ final class TckEnvironment {
     private final WorkerThreads threads;
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
     private Consumer<String> injected = fault -> {};
-    private FreeLock freeLock = FreeLock.NEW;
+    private Variant variant = Variant.FIRST;
     private boolean usedFaults;
 
     TckEnvironment(LockBackendTck harness) {
@@ -53,9 +54,9 @@ final class TckEnvironment {
     }
 
     /** Closes everything that the previous attempt of the rule has left, and begins the next one. */
-    void beginAttempt(int number, FreeLock state) {
+    void beginAttempt(int number, Variant conditions) {
         close();
-        freeLock = state;
+        variant = conditions;
         time.beginAttempt(number);
     }
 
@@ -64,9 +65,9 @@ final class TckEnvironment {
         injected = receiver;
     }
 
-    /** The state of the locks with which this attempt begins. */
-    FreeLock freeLock() {
-        return freeLock;
+    /** The conditions of this attempt. */
+    Variant variant() {
+        return variant;
     }
 
     TestTime time() {
@@ -198,6 +199,13 @@ final class TckEnvironment {
     /** Returns a feature of the backend. Skips the rule if the backend does not declare it. */
     <F extends BackendFeature> F feature(LockBackend backend, Class<F> type) {
         return backend.feature(type).orElseThrow(() -> new FeatureAbsentException(type));
+    }
+
+    /** Skips the rule unless the backend serves readers in its ordinary operations. */
+    void requireReadersByMode(LockBackend backend) {
+        if (!feature(backend, ReadLeases.class).usesOperationsOf(backend)) {
+            throw new FeatureAbsentException("ReadLeases.of");
+        }
     }
 
     /** The hooks of the test harness. Their faults end with the test. */

@@ -4,6 +4,7 @@ package io.polylock.tck;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
@@ -189,20 +190,12 @@ final class AsyncRequestMutants {
                         "AR13",
                         "renews only while no acquire request waits",
                         "ARQ-7",
-                        (correct, store) -> new SlowBackend(correct, store) {
-                            @Override
-                            public Ownership renew(LockRequest request) {
-                                long end = store.clock.nanoTime()
-                                        + request.answerWithin().toNanos();
-                                while (waiting.get() > 0) {
-                                    if (store.clock.nanoTime() >= end) {
-                                        throw new LockBackendException(Outcome.NOT_APPLIED, "no free connection");
-                                    }
-                                    store.pass(Duration.ofMillis(100));
-                                }
-                                return super.renew(request);
-                            }
-                        }),
+                        (correct, store) -> starvingRenewals(LockMode.WRITE, correct, store)),
+                Mutant.ofBackend(
+                        "AR19",
+                        "renews a reader only while no acquire request waits",
+                        "ARQ-7",
+                        (correct, store) -> starvingRenewals(LockMode.READ, correct, store)),
                 Mutant.ofBackend(
                         "AR14",
                         "has one bounded queue for acquire requests and releases",
@@ -216,6 +209,22 @@ final class AsyncRequestMutants {
                                         : super.releaseLater(request);
                             }
                         }));
+    }
+
+    private static LockBackend starvingRenewals(LockMode mode, LockBackend correct, SimulatedStore store) {
+        return new SlowBackend(correct, store) {
+            @Override
+            public Ownership renew(LockRequest request) {
+                long end = store.clock.nanoTime() + request.answerWithin().toNanos();
+                while (request.mode() == mode && waiting.get() > 0) {
+                    if (store.clock.nanoTime() >= end) {
+                        throw new LockBackendException(Outcome.NOT_APPLIED, "no free connection");
+                    }
+                    store.pass(Duration.ofMillis(100));
+                }
+                return super.renew(request);
+            }
+        };
     }
 
     /** These defects show only if the manager uses the feature, also through a {@link FaultyBackend}. */
@@ -236,7 +245,7 @@ final class AsyncRequestMutants {
                 Mutant.ofBackend("AR18", "does not release several locks", "MUL-1", KeepingBackend::new));
     }
 
-    private static CompletableFuture<Boolean> after(SimulatedStore store, Duration delay) {
+    static CompletableFuture<Boolean> after(SimulatedStore store, Duration delay) {
         CompletableFuture<Boolean> due = new CompletableFuture<>();
         store.timer.after(delay, () -> due.complete(true));
         return due;

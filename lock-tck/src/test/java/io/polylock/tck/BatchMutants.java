@@ -116,7 +116,7 @@ final class BatchMutants {
     }
 
     /** The renewal of many leases. */
-    private interface Batch {
+    interface Batch {
         List<Ownership> renew(List<LockRequest> requests);
     }
 
@@ -125,7 +125,7 @@ final class BatchMutants {
                 id, defect, "REN-6", BatchRenewal.class, backend -> answering(wrong.apply(backend.correct::renew)));
     }
 
-    private static BatchRenewal answering(Batch batch) {
+    static BatchRenewal answering(Batch batch) {
         return new BatchRenewal() {
             @Override
             public List<RenewResult> renewAll(List<LockRequest> requests) {

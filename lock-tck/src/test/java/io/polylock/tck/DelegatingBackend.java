@@ -10,6 +10,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +42,17 @@ class DelegatingBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return correct.feature(type).map(feature -> type == BatchRenewal.class ? type.cast(batches()) : feature);
+        return passedOn(type).map(feature -> type == BatchRenewal.class ? type.cast(batches()) : feature);
+    }
+
+    /** Returns a feature of the wrapped backend. If that serves readers in its ordinary operations, so does this one. */
+    final <F extends BackendFeature> Optional<F> passedOn(Class<F> type) {
+        return correct.feature(type)
+                .map(feature -> feature instanceof ReadLeases reads
+                                && type == ReadLeases.class
+                                && reads.usesOperationsOf(correct)
+                        ? type.cast(ReadLeases.of(this, reads::holdBackReaders))
+                        : feature);
     }
 
     /** Renews each lease of a batch by {@link #renew}, so that a batch has the defects of a single renewal. */
@@ -69,7 +80,7 @@ class DelegatingBackend implements LockBackend {
         return new DelegatingBackend(backend) {
             @Override
             public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-                return missing.contains(type) ? Optional.empty() : backend.feature(type);
+                return missing.contains(type) ? Optional.empty() : passedOn(type);
             }
         };
     }
@@ -108,6 +119,6 @@ class DelegatingBackend implements LockBackend {
     }
 
     static LockRequest withOwner(LockRequest request, OwnerToken owner) {
-        return new LockRequest(request.name(), owner, request.label(), request.ttl(), request.answerWithin());
+        return Requests.withOwner(request, owner);
     }
 }

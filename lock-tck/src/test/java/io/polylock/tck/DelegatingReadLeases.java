@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Holder;
@@ -10,8 +11,8 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import java.util.Optional;
 
-/** A backend that also delegates the operations of readers. A mutant overrides the operation with the defect. */
-class DelegatingReadLeases extends DelegatingBackend implements ReadLeases {
+/** A backend with one delegating operation for each mode. A mutant overrides the operation with the defect. */
+class DelegatingReadLeases extends DelegatingBackend {
 
     DelegatingReadLeases(LockBackend correct) {
         super(correct);
@@ -22,28 +23,49 @@ class DelegatingReadLeases extends DelegatingBackend implements ReadLeases {
     }
 
     @Override
-    public Acquisition tryAcquireRead(LockRequest request) {
+    public final Acquisition tryAcquire(LockRequest request) {
+        return request.isRead() ? tryAcquireRead(request) : tryAcquireWrite(request);
+    }
+
+    @Override
+    public final Ownership renew(LockRequest request) {
+        return request.isRead() ? renewRead(request) : super.renew(request);
+    }
+
+    @Override
+    public final Ownership release(LockRequest request) {
+        return request.isRead() ? releaseRead(request) : releaseWrite(request);
+    }
+
+    Acquisition tryAcquireWrite(LockRequest request) {
+        return super.tryAcquire(request.withMode(LockMode.WRITE));
+    }
+
+    Ownership releaseWrite(LockRequest request) {
+        return super.release(request.withMode(LockMode.WRITE));
+    }
+
+    Acquisition tryAcquireRead(LockRequest request) {
         return reads().tryAcquireRead(request);
     }
 
-    @Override
-    public Ownership renewRead(LockRequest request) {
+    Ownership renewRead(LockRequest request) {
         return reads().renewRead(request);
     }
 
-    @Override
-    public Ownership releaseRead(LockRequest request) {
+    Ownership releaseRead(LockRequest request) {
         return reads().releaseRead(request);
     }
 
-    @Override
-    public void holdBackReaders(LockRequest request) {
+    void holdBackReaders(LockRequest request) {
         reads().holdBackReaders(request);
     }
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return super.feature(type).map(feature -> type == ReadLeases.class ? type.cast(this) : feature);
+        return super.feature(type)
+                .map(feature ->
+                        type == ReadLeases.class ? type.cast(ReadLeases.of(this, this::holdBackReaders)) : feature);
     }
 
     final boolean hasMembers(int count, LockRequest request) {

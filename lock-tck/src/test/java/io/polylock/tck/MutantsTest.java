@@ -50,6 +50,7 @@ class MutantsTest {
                         ManagerCallMutants.all(),
                         PermitMutants.all(),
                         ReadWriteMutants.all(),
+                        ReadModeMutants.all(),
                         LeaderMutants.all(),
                         FaultMutants.all())
                 .flatMap(List::stream);

@@ -65,7 +65,7 @@ final class ReadWriteMutants {
                         "lets a reader in beside a writer",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 return super.tryAcquireRead(request) instanceof Acquisition.Granted granted
                                         ? granted
                                         : GRANTED;
@@ -74,18 +74,18 @@ final class ReadWriteMutants {
                 backend(
                         "RW13",
                         "tells a writer the end of a group",
-                        (correct, store) -> new DelegatingBackend(correct) {
+                        (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Acquisition tryAcquire(LockRequest request) {
-                                return super.tryAcquire(request) instanceof Acquisition.Granted granted
+                            Acquisition tryAcquireWrite(LockRequest request) {
+                                return super.tryAcquireWrite(request) instanceof Acquisition.Granted granted
                                         ? granted
                                         : new Acquisition.Contended(Optional.of(remaining(request)));
                             }
                         }),
-                backend("RW14", "never tells a writer a time", (correct, store) -> new DelegatingBackend(correct) {
+                backend("RW14", "never tells a writer a time", (correct, store) -> new DelegatingReadLeases(correct) {
                     @Override
-                    public Acquisition tryAcquire(LockRequest request) {
-                        return super.tryAcquire(request) instanceof Acquisition.Granted granted
+                    Acquisition tryAcquireWrite(LockRequest request) {
+                        return super.tryAcquireWrite(request) instanceof Acquisition.Granted granted
                                 ? granted
                                 : new Acquisition.Contended(Optional.empty());
                     }
@@ -95,10 +95,10 @@ final class ReadWriteMutants {
                         "takes a reader for the owner of its group",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership release(LockRequest request) {
+                            Ownership releaseWrite(LockRequest request) {
                                 return renewRead(request) == Ownership.HELD
                                         ? deleteByName(request)
-                                        : super.release(request);
+                                        : super.releaseWrite(request);
                             }
                         }),
                 backend(
@@ -106,13 +106,13 @@ final class ReadWriteMutants {
                         "looks for a writer and adds a reader in two steps",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Acquisition tryAcquire(LockRequest request) {
+                            Acquisition tryAcquireWrite(LockRequest request) {
                                 store.pass(Duration.ofMillis(1));
-                                return super.tryAcquire(request);
+                                return super.tryAcquireWrite(request);
                             }
 
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 boolean wasFree = remaining(request).isZero();
                                 store.pass(Duration.ofMillis(2));
                                 Acquisition answer = super.tryAcquireRead(request);
@@ -128,18 +128,20 @@ final class ReadWriteMutants {
     private static LockBackend readingExclusively(LockBackend backend) {
         return new DelegatingReadLeases(backend) {
             @Override
-            public Acquisition tryAcquireRead(LockRequest request) {
-                return tryAcquire(request);
+            Acquisition tryAcquireRead(LockRequest request) {
+                return tryAcquireWrite(request);
             }
 
             @Override
-            public Ownership releaseRead(LockRequest request) {
-                return release(request);
+            Ownership releaseRead(LockRequest request) {
+                return releaseWrite(request);
             }
 
             @Override
             public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-                return type == ReadLeases.class ? Optional.of(type.cast(this)) : super.feature(type);
+                return type == ReadLeases.class
+                        ? Optional.of(type.cast(ReadLeases.of(this, this::holdBackReaders)))
+                        : super.feature(type);
             }
         };
     }
@@ -162,7 +164,7 @@ final class ReadWriteMutants {
         }
 
         @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
+        Acquisition tryAcquireRead(LockRequest request) {
             Acquisition answer = super.tryAcquireRead(request);
             if (answer instanceof Acquisition.Granted) {
                 store.shared.put(request.owner().value(), request);
@@ -171,7 +173,7 @@ final class ReadWriteMutants {
         }
 
         @Override
-        public Ownership releaseRead(LockRequest request) {
+        Ownership releaseRead(LockRequest request) {
             store.shared.remove(request.owner().value());
             return super.releaseRead(request);
         }
@@ -184,7 +186,7 @@ final class ReadWriteMutants {
                         "has one expiry for all readers",
                         (correct, store) -> new ListingReaders(correct, store) {
                             @Override
-                            public Ownership renewRead(LockRequest request) {
+                            Ownership renewRead(LockRequest request) {
                                 readers(request).forEach(super::renewRead);
                                 return super.renewRead(request);
                             }
@@ -196,7 +198,7 @@ final class ReadWriteMutants {
                             private final Set<OwnerToken> confirmed = ConcurrentHashMap.newKeySet();
 
                             @Override
-                            public Ownership renewRead(LockRequest request) {
+                            Ownership renewRead(LockRequest request) {
                                 if (super.renewRead(withTtl(request, Duration.ZERO)) == Ownership.HELD) {
                                     confirmed.add(request.owner());
                                 }
@@ -208,7 +210,7 @@ final class ReadWriteMutants {
                         "ends a group with the TTL of its newest reader",
                         (correct, store) -> new ListingReaders(correct, store) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 for (LockRequest earlier : readers(request)) {
                                     super.releaseRead(earlier);
                                     super.tryAcquireRead(earlier.withTtl(request.ttl()));
@@ -221,7 +223,7 @@ final class ReadWriteMutants {
                         "keeps the end of a reader that leaves before others",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 if (!hasMembers(1, request)) {
                                     tryAcquireRead(withOwner(request, OwnerToken.random()));
                                 }
@@ -233,7 +235,7 @@ final class ReadWriteMutants {
                         "shortens a reader by its own renewal",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership renewRead(LockRequest request) {
+                            Ownership renewRead(LockRequest request) {
                                 Ownership answer = releaseRead(request);
                                 if (answer == Ownership.HELD) {
                                     tryAcquireRead(request);
@@ -250,7 +252,7 @@ final class ReadWriteMutants {
                         "frees the lock when one reader leaves",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 Ownership answer = super.releaseRead(request);
                                 if (answer == Ownership.HELD) {
                                     deleteByName(request);
@@ -263,7 +265,7 @@ final class ReadWriteMutants {
                         "counts each release, so that a repeated one frees the lock",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 boolean wasLast = hasMembers(1, request);
                                 Ownership answer = super.releaseRead(request);
                                 if (wasLast) {
@@ -288,13 +290,13 @@ final class ReadWriteMutants {
                         "keeps revoked readers for the next group",
                         (correct, store) -> new ListingReaders(correct, store) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 readers(request).forEach(super::tryAcquireRead);
                                 return super.tryAcquireRead(request);
                             }
 
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 Ownership found = renewRead(request);
                                 return found == Ownership.HELD ? super.releaseRead(request) : found;
                             }
@@ -309,16 +311,17 @@ final class ReadWriteMutants {
                         "admits readers as soon as the group has ended",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 Ownership answer = super.releaseRead(request);
-                                tryAcquire(request); // an exclusive grant ends the time for which readers are held back
-                                release(request);
+                                // an exclusive grant ends the time for which readers are held back
+                                tryAcquireWrite(request);
+                                releaseWrite(request);
                                 return answer;
                             }
                         }),
                 backend("RW53", "holds back renewals too", (correct, store) -> new DelegatingReadLeases(correct) {
                     @Override
-                    public Ownership renewRead(LockRequest request) {
+                    Ownership renewRead(LockRequest request) {
                         return isHeldBack(this, request) ? Ownership.OTHER_OWNER : super.renewRead(request);
                     }
                 }),
@@ -327,7 +330,7 @@ final class ReadWriteMutants {
                     private final AtomicBoolean sent = new AtomicBoolean();
 
                     @Override
-                    public void holdBackReaders(LockRequest request) {
+                    void holdBackReaders(LockRequest request) {
                         if (!sent.getAndSet(true)) {
                             super.holdBackReaders(request);
                         }
@@ -338,7 +341,7 @@ final class ReadWriteMutants {
     private static LockBackend neverHoldingBack(LockBackend correct) {
         return new DelegatingReadLeases(correct) {
             @Override
-            public void holdBackReaders(LockRequest request) {}
+            void holdBackReaders(LockRequest request) {}
         };
     }
 
@@ -353,7 +356,7 @@ final class ReadWriteMutants {
     private static LockBackend holdingBackFor(LockBackend correct, UnaryOperator<Duration> time) {
         return new DelegatingReadLeases(correct) {
             @Override
-            public void holdBackReaders(LockRequest request) {
+            void holdBackReaders(LockRequest request) {
                 super.holdBackReaders(request.withTtl(time.apply(request.ttl())));
             }
         };
@@ -377,8 +380,8 @@ final class ReadWriteMutants {
                                 time -> time.compareTo(TestTime.SHORT_WAIT) > 0 ? WaitingRuleGroup.LONG_WAIT : time)),
                 backend("RW64", "has no limit of readers", (correct, store) -> new DelegatingReadLeases(correct) {
                     @Override
-                    public Acquisition tryAcquireRead(LockRequest request) {
-                        return hasMembers(MAX_READERS, request) ? GRANTED : super.tryAcquireRead(request);
+                    Acquisition tryAcquireRead(LockRequest request) {
+                        return hasMembers(ReadLeases.MAX_READERS, request) ? GRANTED : super.tryAcquireRead(request);
                     }
                 }),
                 backend(
@@ -386,8 +389,10 @@ final class ReadWriteMutants {
                         "counts ended readers towards the limit",
                         (correct, store) -> new ListingReaders(correct, store) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
-                                return readers(request).size() < MAX_READERS ? super.tryAcquireRead(request) : FULL;
+                            Acquisition tryAcquireRead(LockRequest request) {
+                                return readers(request).size() < ReadLeases.MAX_READERS
+                                        ? super.tryAcquireRead(request)
+                                        : FULL;
                             }
                         }));
     }
@@ -399,7 +404,7 @@ final class ReadWriteMutants {
                         "signals the start of a group to no client",
                         (correct, store) -> new LosingSignals(correct, store) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 return withSignals(0, () -> super.tryAcquireRead(request));
                             }
                         }),
@@ -408,7 +413,7 @@ final class ReadWriteMutants {
                         "signals the end of a group to one client",
                         (correct, store) -> new LosingSignals(correct, store) {
                             @Override
-                            public Ownership releaseRead(LockRequest request) {
+                            Ownership releaseRead(LockRequest request) {
                                 return withSignals(1, () -> super.releaseRead(request));
                             }
                         }),
@@ -459,11 +464,11 @@ final class ReadWriteMutants {
         return List.of(
                 engine("RW81", "lets the only reader write", backend -> new DelegatingReadLeases(backend) {
                     @Override
-                    public Acquisition tryAcquire(LockRequest request) {
+                    Acquisition tryAcquireWrite(LockRequest request) {
                         if (hasMembers(1, request)) {
                             deleteByName(request);
                         }
-                        return super.tryAcquire(request);
+                        return super.tryAcquireWrite(request);
                     }
                 }),
                 engine("RW82", "gives a thread the write lock for reading", ReadWriteMutants::readingExclusively),
@@ -474,7 +479,7 @@ final class ReadWriteMutants {
                             private final AtomicLong readers = new AtomicLong();
 
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 return withToken(
                                         super.tryAcquireRead(request), token -> token + readers.getAndIncrement());
                             }
@@ -484,7 +489,7 @@ final class ReadWriteMutants {
                         "gives all groups the same fencing token",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 return withToken(super.tryAcquireRead(request), token ->
                                         (Long) store.shared.computeIfAbsent("token", absent -> token));
                             }
@@ -494,14 +499,14 @@ final class ReadWriteMutants {
                         "holds back the repeated request of a member",
                         (correct, store) -> new DelegatingReadLeases(correct) {
                             @Override
-                            public Acquisition tryAcquireRead(LockRequest request) {
+                            Acquisition tryAcquireRead(LockRequest request) {
                                 return isHeldBack(this, request) ? FULL : super.tryAcquireRead(request);
                             }
                         }),
                 engine("RW94", "undoes a read by an exclusive release", backend -> new DelegatingReadLeases(backend) {
                     @Override
-                    public Ownership releaseRead(LockRequest request) {
-                        return release(request);
+                    Ownership releaseRead(LockRequest request) {
+                        return releaseWrite(request);
                     }
                 }));
     }

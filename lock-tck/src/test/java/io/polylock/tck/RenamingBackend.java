@@ -2,6 +2,7 @@
 package io.polylock.tck;
 
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -11,6 +12,7 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** A backend that stores locks under other names. */
@@ -19,7 +21,7 @@ final class RenamingBackend extends DelegatingBackend {
     private final Function<LockName, String> rename;
 
     RenamingBackend(LockBackend correct, Function<LockName, String> rename) {
-        super(without(correct, List.of(Handover.class, ReleaseSignals.class, Inspection.class, ReadLeases.class)));
+        super(without(correct, List.of(Handover.class, ReleaseSignals.class, Inspection.class)));
         this.rename = rename;
     }
 
@@ -30,6 +32,16 @@ final class RenamingBackend extends DelegatingBackend {
                 request.label(),
                 request.ttl(),
                 request.answerWithin());
+    }
+
+    @Override
+    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        if (type != ReadLeases.class) {
+            return super.feature(type);
+        }
+        return correct.feature(ReadLeases.class)
+                .filter(reads -> reads.usesOperationsOf(correct))
+                .map(reads -> type.cast(ReadLeases.of(this, request -> reads.holdBackReaders(renamed(request)))));
     }
 
     @Override

@@ -38,6 +38,7 @@ final class SimulatedClient implements LockBackend {
     private final SimulatedStore store;
     private final LockBackend memory;
     private final Features features = new Features();
+    private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
     private final SplitRequests splitPhase = new SplitRequests();
     private final SubmittedRequests asyncRequests = new SubmittedRequests();
 
@@ -62,9 +63,16 @@ final class SimulatedClient implements LockBackend {
         return send(SimulatedStore.RequestKind.CHANGE, request, () -> memory.release(request));
     }
 
+    private void holdBackReaders(LockRequest request) {
+        send(SimulatedStore.RequestKind.CHANGE, request, () -> {
+            of(ReadLeases.class).holdBackReaders(request);
+            return request;
+        });
+    }
+
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return Stream.of(features, splitPhase, asyncRequests)
+        return Stream.of(features, readers, splitPhase, asyncRequests)
                 .filter(type::isInstance)
                 .findFirst()
                 .map(type::cast);
@@ -90,39 +98,12 @@ final class SimulatedClient implements LockBackend {
         return memory.feature(type).orElseThrow();
     }
 
-    private final class Features
-            implements Fencing, Handover, BatchRenewal, ReleaseSignals, Inspection, ReadLeases, QuorumMember {
+    private final class Features implements Fencing, Handover, BatchRenewal, ReleaseSignals, Inspection, QuorumMember {
 
         @Override
         public Acquisition handOver(OwnerToken giver, LockRequest heir) {
             return send(SimulatedStore.RequestKind.ACQUIRE, heir, () -> of(Handover.class)
                     .handOver(giver, heir));
-        }
-
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            return send(SimulatedStore.RequestKind.ACQUIRE, request, () -> of(ReadLeases.class)
-                    .tryAcquireRead(request));
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            return send(SimulatedStore.RequestKind.CHANGE, request, () -> of(ReadLeases.class)
-                    .renewRead(request));
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            return send(SimulatedStore.RequestKind.CHANGE, request, () -> of(ReadLeases.class)
-                    .releaseRead(request));
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            send(SimulatedStore.RequestKind.CHANGE, request, () -> {
-                of(ReadLeases.class).holdBackReaders(request);
-                return request;
-            });
         }
 
         /** Sends one request for all leases, and renews each of them independently. */
