@@ -3,6 +3,7 @@ package io.polylock;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,23 +39,25 @@ public final class LockTimeoutException extends LockException {
             Optional<Duration> freeIn,
             Optional<String> holderLabel,
             Optional<String> holder) {
-        super("lock '" + lockName + "' was not free within " + waited
-                + holder.map(text -> "; " + text).orElse("")
-                + freeIn.map(left -> "; its TTL ends in " + left + " unless renewed")
-                        .orElse(""));
+        this(
+                "lock '" + lockName + "' was not free within " + waited
+                        + holder.map(text -> "; " + text).orElse("")
+                        + freeIn.map(left -> "; its TTL ends in " + left + " unless renewed")
+                                .orElse(""),
+                lockName,
+                waited,
+                freeIn,
+                holderLabel);
+    }
+
+    private LockTimeoutException(
+            String message, String lockName, Duration waited, Optional<Duration> freeIn, Optional<String> holderLabel) {
+        super(message);
         this.lockName = lockName;
         this.waited = waited;
         // The fields are nullable, because an Optional is not serializable.
         this.freeIn = freeIn.orElse(null);
         this.holderLabel = holderLabel.orElse(null);
-    }
-
-    private LockTimeoutException(String message, String lockName, Duration waited) {
-        super(message);
-        this.lockName = lockName;
-        this.waited = waited;
-        this.freeIn = null;
-        this.holderLabel = null;
     }
 
     /**
@@ -68,7 +71,9 @@ public final class LockTimeoutException extends LockException {
                 "lock '" + lockName + "' was not acquired within " + waited
                         + ": earlier requests of the call used up the wait; wait longer",
                 lockName,
-                waited);
+                waited,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /**
@@ -103,14 +108,16 @@ public final class LockTimeoutException extends LockException {
         return "held by " + label + (thisProcess ? ", which is this process" : "");
     }
 
-    /** Also names the cause, which is a request of the same wait that the store may have granted without an answer. */
-    @Override
-    public String getMessage() {
-        Throwable unanswered = getCause();
-        return super.getMessage()
-                + (unanswered == null
-                        ? ""
-                        : "; the holder may be an earlier attempt of this call: " + unanswered.getMessage());
+    /**
+     * Returns a copy whose message also says why the lock was not free.
+     *
+     * @param reason a clause such as {@code all 4 permits were taken}
+     */
+    public LockTimeoutException withReason(String reason) {
+        LockTimeoutException copy =
+                new LockTimeoutException(getMessage() + "; " + reason, lockName, waited, freeIn(), holderLabel());
+        Stream.of(getSuppressed()).forEach(copy::addSuppressed);
+        return copy;
     }
 
     /** Returns the name of the lock. */

@@ -14,13 +14,17 @@ import io.polylock.internal.lease.UndoQueue;
 import io.polylock.internal.lease.Validity;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.AttemptResult.Obstacle;
+import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReadLeases;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -50,37 +54,31 @@ final class AcquireAttempt {
         this.label = label;
     }
 
-    /** Sends the request on the calling thread. */
-    AttemptResult send(Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext)
-            throws InterruptedException {
-        requireNoInterrupt(slot.lockName());
-        return start(leaseServices.sender(), slot, options, timeLimit, attemptContext)
-                .result();
-    }
-
-    static void requireNoInterrupt(LockName name) throws InterruptedException {
-        if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted before the request for lock '" + name + "'");
-        }
-    }
-
     /** @param timeLimit the time for the answer, which is shortened to the TTL if that is less */
     PendingAttempt start(
             RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext) {
         Duration ttl = options.requestTtl();
         Duration requestTimeLimit = timeLimit.compareTo(ttl) < 0 ? timeLimit : ttl;
-        LockRequest request = new LockRequest(slot.storedName(), OwnerToken.random(), label, ttl, requestTimeLimit);
+        LockRequest request = new LockRequest(slot.storedName(), OwnerToken.random(), label, ttl, requestTimeLimit)
+                .withMode(slot.mode());
+        Obstacle obstacle = obstacle(slot);
         Validity validity = Validity.startingNow(clock, ttl, engineSettings);
         CompletableFuture<Acquisition> answer = sender.tryAcquire(slot, request);
         Function<OptionalLong, AttemptResult> toLease = token -> leaseFactory.create(
-                new Grant(slot, request, token, validity), options, attemptContext, releaser, sender.blockingWork());
-        return new PendingAttempt(answer, () -> finish(slot, request, answer, toLease));
+                new Grant(slot, request, token, validity), options, attemptContext, releaser, sender);
+        return new PendingAttempt(answer, () -> finish(slot, request, answer, obstacle, toLease));
+    }
+
+    /** What will hold a slot if the next request finds it taken. An undo that is answered later may come too late for that request. */
+    Obstacle obstacle(Slot slot) {
+        return undoQueue.mayHold(slot) ? Obstacle.OWN_REQUEST : Obstacle.OTHER_OWNER;
     }
 
     private AttemptResult finish(
             Slot slot,
             LockRequest request,
             CompletableFuture<Acquisition> answer,
+            Obstacle obstacle,
             Function<OptionalLong, AttemptResult> toLease)
             throws InterruptedException {
         LockName name = slot.lockName();
@@ -101,13 +99,15 @@ final class AcquireAttempt {
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             if (Thread.currentThread().isInterrupted()) {
-                leaseFactory.releaseOrUndo(slot, request);
+                var unused = leaseFactory.releaseOrUndo(leaseServices.sender(), slot, request);
                 throwIfInterrupted(name);
             }
             return toLease.apply(granted.fencingToken());
         }
         throwIfInterrupted(name);
-        return new AttemptResult.Contended(((Acquisition.Contended) acquisition).freeIn());
+        Optional<Duration> freeIn = ((Acquisition.Contended) acquisition).freeIn();
+        boolean isFull = slot.isRead() && freeIn.equals(Optional.of(ReadLeases.RETRY_WHEN_FULL));
+        return new AttemptResult.Contended(freeIn, isFull ? Obstacle.READER_LIMIT : obstacle);
     }
 
     private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)

@@ -4,20 +4,20 @@ package io.polylock.internal;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.Checks;
-import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.WaitStep;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
-import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReadLeases;
@@ -39,11 +39,8 @@ final class AcquireLoop implements AcquireSteps {
         Optional<LeaseHandle> run() throws InterruptedException;
     }
 
-    private final LockBackend backend;
+    private final EngineContext context;
     private final RequestSender sender;
-    private final LockClock clock;
-    private final Duration answerWithin;
-    private final EventPublisher eventPublisher;
     private final ManagerLifecycle managerLifecycle;
     private final WaitQueues waitQueues;
     private final AcquireAttempt acquireAttempt;
@@ -62,11 +59,8 @@ final class AcquireLoop implements AcquireSteps {
             AcquireAttempt acquireAttempt,
             QueueSubscriber queueSubscriber,
             Waiter waiter) {
-        this.backend = engineContext.backend();
+        this.context = engineContext;
         this.sender = sender;
-        this.clock = engineContext.clock();
-        this.answerWithin = engineContext.answerWithin();
-        this.eventPublisher = engineContext.eventPublisher();
         this.managerLifecycle = managerLifecycle;
         this.waitQueues = waitQueues;
         this.acquireAttempt = acquireAttempt;
@@ -104,7 +98,8 @@ final class AcquireLoop implements AcquireSteps {
             } else if (step instanceof WaitStep.Subscribe subscribe) {
                 queueSubscriber.subscribe(waiter.slot(), subscribe.queueId());
             } else if (step instanceof WaitStep.Inspect inspect) {
-                pending = Optional.of(new Pending(sender.run(() -> inspect(inspect.queueId())), Optional::empty));
+                pending = Optional.of(
+                        new Pending(sender.run(waiter.slot(), () -> inspect(inspect.queueId())), Optional::empty));
             } else if (step instanceof WaitStep.Pause pause) {
                 if (!hasAsked) {
                     // The lock is held by this manager, or other calls are first in the queue.
@@ -131,6 +126,11 @@ final class AcquireLoop implements AcquireSteps {
     }
 
     @Override
+    public Slot nextSlot() {
+        return waiter.slot();
+    }
+
+    @Override
     public Optional<RuntimeException> timeOut() {
         return waitQueues.mayTimeOut(waiter) ? Optional.of(waitQueues.timeoutException(waiter)) : Optional.empty();
     }
@@ -145,7 +145,7 @@ final class AcquireLoop implements AcquireSteps {
         Duration timeLimit =
                 !hasAsked && usual.compareTo(waiter.leastFirstTimeLimit()) < 0 ? waiter.leastFirstTimeLimit() : usual;
         hasAsked = true;
-        long start = clock.nanoTime();
+        long start = context.clock().nanoTime();
         PendingAttempt attempt =
                 acquireAttempt.start(sender, waiter.slot(), waiter.options(), timeLimit, attemptContext);
         return new Pending(attempt.answer(), () -> answered(attempt.result(), timeLimit, start));
@@ -153,7 +153,7 @@ final class AcquireLoop implements AcquireSteps {
 
     private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
         if (result instanceof AttemptResult.Failed failed) {
-            reportFailure(failed.failure(), timeLimit, clock.nanoTime() - start);
+            reportFailure(failed.failure(), timeLimit, context.clock().nanoTime() - start);
             return Optional.empty();
         }
         waitQueues.attemptEnded(waiter, result);
@@ -163,7 +163,7 @@ final class AcquireLoop implements AcquireSteps {
         Optional<Duration> freeIn = ((AttemptResult.Contended) result).freeIn();
         publishContended(freeIn);
         if (freeIn.isEmpty() && !waiter.slot().isRead()) {
-            backend.feature(ReadLeases.class).ifPresent(this::startHoldingBack);
+            context.backend().feature(ReadLeases.class).ifPresent(this::startHoldingBack);
         }
         return Optional.empty();
     }
@@ -171,11 +171,12 @@ final class AcquireLoop implements AcquireSteps {
     /** The store admits readers again by itself, with the end of the wait at the latest, so a writer that gives up sends nothing. */
     private void startHoldingBack(ReadLeases readers) {
         Duration time = waitQueues.refusedByReaders(waiter);
-        pending = Optional.of(new Pending(sender.run(() -> holdBack(readers, time)), Optional::empty));
+        pending = Optional.of(new Pending(sender.run(waiter.slot(), () -> holdBack(readers, time)), Optional::empty));
     }
 
     private void holdBack(ReadLeases readers, Duration longest) {
-        Duration time = Duration.ofNanos(Math.min(longest.toNanos(), waiter.remainingNanos(clock.nanoTime())));
+        Duration time = Duration.ofNanos(Math.min(
+                longest.toNanos(), waiter.remainingNanos(context.clock().nanoTime())));
         if (time.compareTo(Checks.SMALLEST_TTL) < 0) {
             return;
         }
@@ -187,7 +188,7 @@ final class AcquireLoop implements AcquireSteps {
     }
 
     private void reportFailure(LockBackendException failure, Duration timeLimit, long tookNanos) {
-        if (TimeoutReason.wasCutShort(timeLimit, answerWithin, tookNanos)) {
+        if (TimeoutReason.wasCutShort(timeLimit, context.answerWithin(), tookNanos)) {
             waitQueues.attemptCutShort(waiter, failure);
         } else {
             waitQueues.attemptEnded(waiter, new AttemptResult.Failed(failure));
@@ -200,23 +201,30 @@ final class AcquireLoop implements AcquireSteps {
     private void publishContended(Optional<Duration> freeIn) {
         if (!contendedPublished) {
             contendedPublished = true;
-            eventPublisher.contended(waiter.name(), freeIn);
+            context.eventPublisher().contended(waiter.name(), freeIn);
         }
     }
 
     private void inspect(long queueId) {
         try {
-            backend.feature(Inspection.class)
+            context.backend()
+                    .feature(Inspection.class)
                     .flatMap(inspection -> inspection.inspect(waiter.name(), timeLimit()))
-                    .ifPresent(holder -> waitQueues.inspected(waiter.name(), queueId, holder));
+                    .ifPresent(holder -> waitQueues.inspected(waiter.name(), queueId, holder, obstacle(holder)));
         } catch (RuntimeException e) {
             SafeLog.log(Level.DEBUG, () -> "reading the holder of lock '" + waiter.name() + "' failed", e);
         }
     }
 
+    private AttemptResult.Obstacle obstacle(Holder holder) {
+        return context.undoQueue().isUndoing(waiter.name(), holder)
+                ? AttemptResult.Obstacle.OWN_REQUEST
+                : AttemptResult.Obstacle.OTHER_OWNER;
+    }
+
     /** The time limit of the next request, which ends with the wait at the latest. */
     private Duration timeLimit() {
-        long remaining = Math.max(1, waiter.remainingNanos(clock.nanoTime()));
-        return remaining < answerWithin.toNanos() ? Duration.ofNanos(remaining) : answerWithin;
+        long remaining = Math.max(1, waiter.remainingNanos(context.clock().nanoTime()));
+        return remaining < context.answerWithin().toNanos() ? Duration.ofNanos(remaining) : context.answerWithin();
     }
 }

@@ -11,6 +11,7 @@ import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lease.ServerLimiters;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.support.Futures;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /**
  * Asks for several locks in one round trip, and keeps those before the first one that it does not get. Thread-safe.
@@ -43,36 +45,41 @@ record AcquireRound(
      * @param unused the leases that follow a missing lock, which the caller must release before it waits
      * @param missed the result for that lock
      */
-    record Result(List<LeaseHandle> kept, List<LeaseHandle> unused, Optional<AttemptResult> missed) {}
+    record Result(List<LeaseHandle> kept, List<LeaseHandle> unused, Optional<AttemptResult> missed) {
+        static final Result NONE = new Result(List.of(), List.of(), Optional.empty());
+    }
 
     /** Sends nothing unless it can ask for at least two locks. An interrupt does not end the round, and stays set. */
     Result run(List<Lock> locks, Duration timeLimit) {
-        List<LockName> possible = locks.stream()
-                .limit(MOST_LOCKS)
-                .takeWhile(lock -> lock.options().isExclusive() && waitQueues.isUnused(lock.name()))
-                .map(Lock::name)
+        List<Slot> possible = locks.stream()
+                .map(this::slot)
+                .takeWhile(slot -> waitQueues.isUnused(slot.storedName()))
                 .toList();
         managerLifecycle.requireOpen();
-        ServerLimiters.Places places = context.asyncLane().limiter().tryEnter(possible);
+        ServerLimiters.Places places =
+                context.asyncLane().limiter().tryEnter(possible.size() < 2 ? List.of() : possible);
         try {
-            return ask(locks.subList(0, places.count() < 2 ? 0 : places.count()), timeLimit);
+            return places.count() < 2 ? Result.NONE : ask(locks, possible.subList(0, places.count()), timeLimit);
         } finally {
             places.leave();
         }
     }
 
-    private Result ask(List<Lock> locks, Duration timeLimit) {
+    /** A round asks for one permit of a lock. If that is taken, the call searches for another. */
+    private Slot slot(Lock lock) {
+        LockOptions options = lock.options();
+        int permit = options.hasPermits() ? 1 + context.clock().random().nextInt(options.permits()) : 1;
+        return Slot.of(lock.name(), permit).withMode(options.mode());
+    }
+
+    private Result ask(List<Lock> locks, List<Slot> slots, Duration timeLimit) {
         long startNanos = context.clock().nanoTime();
         List<AttemptResult> missed = new ArrayList<>();
         Recipient recipient = () -> missed.isEmpty() ? OptionalLong.of(startNanos) : OptionalLong.empty();
         AttemptContext attemptContext = new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE);
-        List<PendingAttempt> attempts = locks.stream()
-                .map(lock -> acquireAttempt.start(
-                        context.asyncLane().sender(),
-                        Slot.first(lock.name()),
-                        lock.options(),
-                        timeLimit,
-                        attemptContext))
+        List<PendingAttempt> attempts = IntStream.range(0, slots.size())
+                .mapToObj(i -> acquireAttempt.start(
+                        context.asyncLane().sender(), slots.get(i), locks.get(i).options(), timeLimit, attemptContext))
                 .toList();
         // The backend ends each request at its time limit.
         Futures.awaitAll(attempts.stream().map(PendingAttempt::answer).toList(), context.clock(), Checks.LARGEST_TTL);
@@ -92,10 +99,9 @@ record AcquireRound(
     /** Does not throw, because each answer must become a lease or an undo. The next step of the call meets the same obstacle. */
     private static AttemptResult finish(PendingAttempt attempt) {
         try {
-            return Uninterruptibles.call(attempt::result)
-                    .orElseGet(() -> new AttemptResult.Contended(Optional.empty()));
+            return Uninterruptibles.call(attempt::result).orElse(AttemptResult.Contended.TAKEN);
         } catch (RuntimeException | Error closedOrNoThread) {
-            return new AttemptResult.Contended(Optional.empty());
+            return AttemptResult.Contended.TAKEN;
         }
     }
 }

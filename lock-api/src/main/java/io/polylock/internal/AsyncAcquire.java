@@ -44,13 +44,12 @@ final class AsyncAcquire {
 
     AsyncAcquire(
             EngineContext engineContext,
-            AsyncLane lane,
             ManagerLifecycle managerLifecycle,
             Function<Runnable, Waiter> newWaiter,
             Function<Waiter, AcquireSteps> newSteps) {
         this.clock = engineContext.clock();
         this.workers = engineContext.workers();
-        this.lane = lane;
+        this.lane = engineContext.asyncLane();
         this.futureCompleter = new CallerLoader().on(engineContext.futureCompleter());
         this.managerLifecycle = managerLifecycle;
         this.eventPublisher = engineContext.eventPublisher();
@@ -84,7 +83,7 @@ final class AsyncAcquire {
 
     private void wakeUp() {
         if (wakeUps.getAndIncrement() == 0) {
-            lane.limiter().execute(waiter.name(), this::startRun);
+            lane.limiter().execute(steps.nextSlot(), this::startRun);
         }
     }
 
@@ -103,7 +102,7 @@ final class AsyncAcquire {
             activityEnded();
             // A wake-up that arrived during the run may have a cause that the run has missed.
             if (wakeUps.addAndGet(-seen) > 0 && !ended.get()) {
-                lane.limiter().execute(waiter.name(), this::startRun);
+                lane.limiter().execute(steps.nextSlot(), this::startRun);
             }
         });
     }
@@ -119,6 +118,8 @@ final class AsyncAcquire {
             }
             if (lease.isPresent()) {
                 succeed(lease.get());
+            } else if (steps.pauseTime().isZero()) {
+                wakeUp();
             } else {
                 nextRun = workers.after(steps.pauseTime(), this::wakeUp);
                 cancelTimersIfEnded();

@@ -3,7 +3,7 @@ package io.polylock.internal;
 
 import io.polylock.Lease;
 import io.polylock.LockAction;
-import io.polylock.LockEvent.WokenBy;
+import io.polylock.LockBackendException;
 import io.polylock.LockException;
 import io.polylock.LockHolder;
 import io.polylock.LockMode;
@@ -14,27 +14,23 @@ import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
-import io.polylock.internal.concurrent.FutureCompleter;
 import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.leader.Candidate;
 import io.polylock.internal.leader.Candidates;
-import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.lease.LeaseExtender;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.permit.PermitContext;
-import io.polylock.internal.permit.Permits;
+import io.polylock.internal.permit.PermitQueues;
+import io.polylock.internal.permit.SlotSearch;
 import io.polylock.internal.permit.Slots;
 import io.polylock.internal.queue.AcquireSteps;
-import io.polylock.internal.queue.AttemptContext;
-import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -68,7 +64,8 @@ public final class Engine {
     private final LeaseReleaser leaseReleaser;
     private final AcquireAttempt acquireAttempt;
     private final QueueSubscriber queueSubscriber;
-    private final Permits permits;
+    private final PermitContext permitContext;
+    private final PermitQueues permitQueues;
     private final SeveralLocks severalLocks;
     private final Candidates candidates;
     private final Duration answerWithin;
@@ -92,8 +89,8 @@ public final class Engine {
         this.queueSubscriber = new QueueSubscriber(engineContext, waitQueues);
         Slots slots = new EngineSlots(
                 engineContext.forInnerWaits(), managerLifecycle, waitQueues, acquireAttempt, queueSubscriber);
-        this.permits = new Permits(new PermitContext(
-                slots, waitQueues, backend.feature(BatchRenewal.class), clock, eventPublisher, answerWithin));
+        this.permitContext = new PermitContext(slots, waitQueues, clock, eventPublisher, answerWithin);
+        this.permitQueues = new PermitQueues(permitContext);
         this.severalLocks = new SeveralLocks(
                 engineContext,
                 new AcquireRound(engineContext, managerLifecycle, waitQueues, acquireAttempt),
@@ -104,9 +101,21 @@ public final class Engine {
     /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         options.checkTogether(engineSettings);
-        return askOnce(name, options) instanceof AttemptResult.Acquired acquired
-                ? Optional.of(acquired.lease())
-                : Optional.empty();
+        // Closing the manager need not end this call, because each of its requests has a time limit.
+        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
+        managerLifecycle.callStarted(runningCall);
+        long startNanos = clock.nanoTime();
+        try {
+            RequestSender sender = engineContext.leaseServices().sender();
+            SlotSearch search = new SlotSearch(
+                    permitContext, sender, name, options, Recipient.startedAt(startNanos), answerWithin::toNanos);
+            return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
+        } catch (LockBackendException e) {
+            eventPublisher.callEnded(name, e, clock.nanoTime() - startNanos);
+            throw e;
+        } finally {
+            managerLifecycle.callEnded(runningCall);
+        }
     }
 
     /** Waits for the lock on the calling thread. */
@@ -130,9 +139,6 @@ public final class Engine {
             throws InterruptedException {
         Checks.notNegative("a wait", wait);
         options.checkTogether(engineSettings);
-        if (wait.isZero()) {
-            return acquireOrTimeOut(name, options);
-        }
         LockClock.Pause pause = clock.newPause();
         long startNanos = clock.nanoTime();
         var origin = new Waiter.Origin(
@@ -142,8 +148,9 @@ public final class Engine {
                 timeBefore,
                 timeOfEarlierLocks,
                 answerWithin);
+        Waiter waiter = new Waiter(slot(name, options), options, startNanos, timeOf(wait), pause::wake, origin);
         return await(
-                new Waiter(slot(name, options), options, startNanos, wait, pause::wake, origin), pause, eventPublisher);
+                waiter, newSteps(waiter, wait, engineContext.leaseServices().sender()), pause, eventPublisher);
     }
 
     /**
@@ -152,9 +159,8 @@ public final class Engine {
      * @param pause pauses the thread; the wake-up of the waiter must end the pause
      * @param timeouts receives the event about a timeout
      */
-    private LeaseHandle await(Waiter waiter, LockClock.Pause pause, EventPublisher timeouts)
+    private LeaseHandle await(Waiter waiter, AcquireSteps steps, LockClock.Pause pause, EventPublisher timeouts)
             throws InterruptedException {
-        AcquireSteps steps = newSteps(waiter, engineContext.leaseServices().sender());
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(pause::wake);
         managerLifecycle.callStarted(runningCall);
         try {
@@ -182,9 +188,17 @@ public final class Engine {
         return Slot.first(name).withMode(options.mode());
     }
 
-    private AcquireSteps newSteps(Waiter waiter, RequestSender sender) {
+    /** A wait of zero has the time limit of a request. */
+    private Duration timeOf(Duration wait) {
+        return wait.isZero() ? answerWithin : wait;
+    }
+
+    private AcquireSteps newSteps(Waiter waiter, Duration wait, RequestSender sender) {
+        if (wait.isZero()) {
+            return new SingleAttempt(engineContext, permitContext, sender, waiter);
+        }
         return waiter.options().hasPermits()
-                ? permits.newCall(waiter)
+                ? permitQueues.newCall(waiter, sender)
                 : new AcquireLoop(
                         engineContext, sender, managerLifecycle, waitQueues, acquireAttempt, queueSubscriber, waiter);
     }
@@ -208,7 +222,8 @@ public final class Engine {
         Candidate.Election election = wait -> {
             LockClock.Pause pause = clock.newPause();
             Waiter waiter = new Waiter(Slot.first(name), options, clock.nanoTime(), wait, pause::wake);
-            return await(waiter, pause, EventPublisher.NONE);
+            return await(
+                    waiter, newSteps(waiter, wait, engineContext.leaseServices().sender()), pause, EventPublisher.NONE);
         };
         return candidates.start(name, election, task).orElseThrow(ManagerLifecycle::closedException);
     }
@@ -223,21 +238,11 @@ public final class Engine {
     private AsyncAcquire newAsyncAcquire(LockName name, LockOptions options, Duration wait) {
         Checks.notNegative("a wait", wait);
         options.checkTogether(engineSettings);
-        AsyncLane lane = options.isExclusive() ? engineContext.asyncLane() : engineContext.blockingLane();
         return new AsyncAcquire(
                 engineContext,
-                lane,
                 managerLifecycle,
-                wakeUp -> new Waiter(
-                        slot(name, options), options, clock.nanoTime(), wait.isZero() ? answerWithin : wait, wakeUp),
-                waiter -> wait.isZero() ? singleAttempt(waiter, lane.sender()) : newSteps(waiter, lane.sender()));
-    }
-
-    private AcquireSteps singleAttempt(Waiter waiter, RequestSender sender) {
-        return new SingleAttempt(
-                engineContext,
-                waiter,
-                timeLimit -> startAttempt(sender, waiter.name(), waiter.options(), timeLimit, waiter.recipient()));
+                wakeUp -> new Waiter(slot(name, options), options, clock.nanoTime(), timeOf(wait), wakeUp),
+                waiter -> newSteps(waiter, wait, engineContext.asyncLane().sender()));
     }
 
     /** Runs a body when the lock is acquired, and releases the lock when its stage has completed. */
@@ -275,58 +280,10 @@ public final class Engine {
         severalLocks.release(leases);
     }
 
-    /** Acquires with a wait of zero, which skips the queue. */
-    private LeaseHandle acquireOrTimeOut(LockName name, LockOptions options) throws InterruptedException {
-        AttemptResult result = askOnce(name, options);
-        if (result instanceof AttemptResult.Acquired acquired) {
-            return acquired.lease();
-        }
-        eventPublisher.timedOut(name, 0);
-        throw new LockTimeoutException(
-                name.value(), Duration.ZERO, ((AttemptResult.Contended) result).freeIn(), Optional.empty());
-    }
-
-    private AttemptResult askOnce(LockName name, LockOptions options) throws InterruptedException {
-        // Closing the manager need not end this call, because each of its requests has a time limit.
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
-        managerLifecycle.callStarted(runningCall);
-        try {
-            long startNanos = clock.nanoTime();
-            AttemptResult result = startAttempt(
-                            engineContext.leaseServices().sender(),
-                            name,
-                            options,
-                            answerWithin,
-                            Recipient.startedAt(startNanos))
-                    .result();
-            if (result instanceof AttemptResult.Failed failed) {
-                eventPublisher.failed(name, failed.failure().outcome(), clock.nanoTime() - startNanos);
-                throw failed.failure();
-            }
-            if (result instanceof AttemptResult.Contended contended) {
-                eventPublisher.contended(name, contended.freeIn());
-            }
-            return result;
-        } finally {
-            managerLifecycle.callEnded(runningCall);
-        }
-    }
-
-    private PendingAttempt startAttempt(
-            RequestSender sender, LockName name, LockOptions options, Duration timeLimit, Recipient recipient)
-            throws InterruptedException {
-        if (options.hasPermits()) {
-            return PendingAttempt.of(permits.search(name, options, timeLimit, recipient));
-        }
-        AcquireAttempt.requireNoInterrupt(name);
-        AttemptContext attemptContext = new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE);
-        return acquireAttempt.start(sender, slot(name, options), options, timeLimit, attemptContext);
-    }
-
     /** Renews a lease now and gives it other options. */
     public void extend(Lease lease, LockName name, LockOptions options) {
         options.checkTogether(engineSettings);
-        new LeaseExtender(backend, engineSettings, engineContext.leaseServices(), engineContext.renewalScheduler())
+        new LeaseExtender(engineSettings, engineContext.leaseServices(), engineContext.renewalScheduler())
                 .extend(lease, name, options);
     }
 
@@ -377,6 +334,8 @@ public final class Engine {
         try {
             managerLifecycle.awaitNoLeases(grace);
             managerLifecycle.awaitNoRequests(answerWithin);
+            leaseReleaser.startLastRequests();
+            managerLifecycle.awaitTrackedRequests(answerWithin);
         } catch (InterruptedException e) {
             interrupted = true;
         }
@@ -394,7 +353,7 @@ public final class Engine {
             managerLifecycle.leases().forEach(lease -> lease.lose(LossCause.CLOSED));
             leaseReleaser.close();
             engineContext.workers().close();
-            engineContext.finishers().forEach(FutureCompleter::close);
+            engineContext.finisher().close();
             engineContext.undoQueue().close();
             eventPublisher.close();
         } finally {

@@ -13,21 +13,18 @@ import io.polylock.internal.lease.LeaseServices;
 import io.polylock.internal.lease.RenewalScheduler;
 import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.lease.ServerLimiters;
+import io.polylock.internal.lease.Store;
 import io.polylock.internal.lease.UndoQueue;
-import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
-import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
  * The services of one manager. Leases receive only {@link LeaseServices}.
  *
- * @param asyncRequestPool runs blocking requests of asynchronous calls, which have no thread of their own
- * @param asyncLane for asynchronous calls of exclusive locks; it does not block if the backend has {@link AsyncRequests}
- * @param blockingLane for asynchronous calls of readers and for permits; it has its own threads, so that these calls delay no release
- * @param finishers do not drop their tasks when the manager closes, because futures would never complete; must be closed then
+ * @param finisher has the tasks that a closing manager must not drop, because futures would never complete
  * @param answerWithin the time limit of a request
  */
 public record EngineContext(
@@ -40,11 +37,9 @@ public record EngineContext(
         RenewalScheduler renewalScheduler,
         LeaseServices leaseServices,
         Executor subscriptionPool,
-        Executor asyncRequestPool,
         AsyncLane asyncLane,
-        AsyncLane blockingLane,
         Executor futureCompleter,
-        List<FutureCompleter> finishers,
+        FutureCompleter finisher,
         Duration answerWithin) {
 
     static EngineContext of(
@@ -53,43 +48,46 @@ public record EngineContext(
             EngineSettings engineSettings,
             Duration answerWithin,
             EventPublisher eventPublisher) {
+        Store store = new Store(backend);
+        EngineSettings.Threads threads = engineSettings.threads();
         LockClock.Workers workers = clock.newWorkers("polylock");
         SharedTimer sharedTimer = new SharedTimer(clock, workers);
-        LeaseRenewer leaseRenewer = new LeaseRenewer(backend, clock, engineSettings, answerWithin);
-        UndoQueue undoQueue = new UndoQueue(backend, clock, workers, engineSettings, answerWithin, eventPublisher);
-        Executor callbackPool = new ReliableExecutor(
-                workers.lane("callback", engineSettings.threads().callbacks()), sharedTimer);
-        Executor asyncRequestPool = new ReliableExecutor(
-                workers.lane("head", engineSettings.threads().asyncRequests()), sharedTimer);
-        Executor sharedLockPool = new ReliableExecutor(
-                workers.lane("shared", engineSettings.threads().asyncRequests()), sharedTimer);
-        Executor completionPool = new CompletionPool(
-                clock, workers, sharedTimer, engineSettings.threads().callbacks());
-        FutureCompleter futureCompleter = new FutureCompleter(clock, completionPool);
-        FutureCompleter blockingWork = new FutureCompleter(clock, asyncRequestPool);
-        RequestSender sender = RequestSender.nonBlockingIfPossible(backend, blockingWork);
-        Executor stepPool = sender.blocks()
-                ? asyncRequestPool
-                : new ReliableExecutor(
-                        workers.lane("step", engineSettings.threads().asyncSteps()), sharedTimer);
-        FutureCompleter releasePool = new FutureCompleter(clock, stepPool);
-        int least = engineSettings.threads().asyncRequests();
+        FutureCompleter finisher = new FutureCompleter(clock);
+        Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), sharedTimer);
+        Executor futureCompleter = finisher.on(new CompletionPool(clock, workers, sharedTimer, threads.callbacks()));
+        // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
+        int least = threads.asyncRequests();
+        int requestThreads = 2 * least + 1;
+        ServerLimiters requestPools = new ServerLimiters(
+                store,
+                (server, unassigned) -> requestThreads,
+                requestThreads,
+                () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, sharedTimer)));
+        RequestSender sender = new RequestSender(store, Optional.of(requestPools));
+        UndoQueue undoQueue =
+                new UndoQueue(sender, stepPool, clock, workers, engineSettings, answerWithin, eventPublisher);
+        // The undos must have room for all requests in flight if the connection breaks.
         ServerLimiters acquires = new ServerLimiters(
-                backend, stepPool, (server, unassigned) -> Math.max(least, (undoQueue.room(server) - unassigned) / 2));
+                store,
+                (server, unassigned) -> Math.max(least, (undoQueue.room(server) - unassigned) / 2),
+                least,
+                () -> stepPool);
         ServerLimiters releases = new ServerLimiters(
-                backend,
-                releasePool,
-                (server, unassigned) -> Math.max(least, (undoQueue.room(server) - unassigned) / 4));
+                store,
+                (server, unassigned) -> Math.max(least, (undoQueue.room(server) - unassigned) / 4),
+                least,
+                () -> finisher.on(stepPool));
         LeaseServices leaseServices = new LeaseServices(
                 clock,
                 sharedTimer,
-                callbackPool,
+                ReliableExecutor.of(workers, "callback", threads.callbacks(), sharedTimer),
                 futureCompleter,
                 eventPublisher,
                 undoQueue,
-                RequestSender.blocking(backend),
+                new RequestSender(store, Optional.empty()),
                 new AsyncReleases(sender, releases, workers, answerWithin),
                 answerWithin);
+        LeaseRenewer leaseRenewer = new LeaseRenewer(store, clock, engineSettings, answerWithin);
         return new EngineContext(
                 backend,
                 clock,
@@ -99,23 +97,15 @@ public record EngineContext(
                 undoQueue,
                 new RenewalScheduler(clock, workers, sharedTimer, engineSettings, leaseRenewer),
                 leaseServices,
-                workers.lane("subscription", engineSettings.threads().subscriptions()),
-                asyncRequestPool,
+                workers.lane("subscription", threads.subscriptions()),
                 new AsyncLane(sender, stepPool, acquires),
-                AsyncLane.blocking(backend, sharedLockPool),
                 futureCompleter,
-                List.of(releasePool, blockingWork, futureCompleter),
+                finisher,
                 answerWithin);
     }
 
-    /**
-     * The services for the waits behind permits. They publish no events, and have threads of their own, so that neither their polls
-     * nor the stages of the application delay the other.
-     */
+    /** The services for the waits behind permits, which publish no events and run no stages of the application. */
     EngineContext forInnerWaits() {
-        Executor requestPool = new ReliableExecutor(
-                workers.lane("permit", engineSettings.threads().asyncRequests()), leaseServices.sharedTimer());
-        AsyncLane lane = AsyncLane.blocking(backend, requestPool);
         return new EngineContext(
                 backend,
                 clock,
@@ -126,11 +116,9 @@ public record EngineContext(
                 renewalScheduler,
                 leaseServices,
                 subscriptionPool,
-                requestPool,
-                lane,
-                lane,
+                asyncLane,
                 Runnable::run,
-                finishers,
+                finisher,
                 answerWithin);
     }
 }

@@ -6,9 +6,11 @@ import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.HandoverSeries;
+import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.permit.Slots;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.Waiter;
@@ -32,23 +34,30 @@ record EngineSlots(
     }
 
     @Override
-    public AttemptResult ask(Slot slot, LockOptions options, Duration timeLimit, Recipient recipient)
-            throws InterruptedException {
-        return acquireAttempt.send(
-                slot, options, timeLimit, new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE));
+    public PendingAttempt ask(
+            RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, Recipient recipient) {
+        return acquireAttempt.start(
+                sender,
+                slot,
+                options,
+                timeLimit,
+                new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE));
+    }
+
+    @Override
+    public AttemptResult.Obstacle obstacle(Slot slot) {
+        return acquireAttempt.obstacle(slot);
     }
 
     @Override
     public Wait newWait(Slot slot, LockOptions options, Waiter.Origin origin) {
-        AsyncLane lane = innerContext.blockingLane();
         AsyncAcquire acquire = new AsyncAcquire(
                 innerContext,
-                lane,
                 managerLifecycle,
                 wakeUp -> new Waiter(slot, options, innerContext.clock().nanoTime(), UNTIL_CANCELLED, wakeUp, origin),
                 waiter -> new AcquireLoop(
                         innerContext,
-                        lane.sender(),
+                        innerContext.asyncLane().sender(),
                         managerLifecycle,
                         waitQueues,
                         acquireAttempt,

@@ -12,23 +12,24 @@ import io.polylock.internal.lease.Grant;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lease.LeaseServices;
 import io.polylock.internal.lease.RenewalScheduler;
+import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.lease.UndoQueue;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.WaitQueues;
+import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.OptionalLong;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 
 /** Creates leases from grants, and releases grants that cannot be used. Thread-safe. */
 final class LeaseFactory {
 
-    private final LockBackend backend;
     private final LockClock clock;
     private final EventPublisher eventPublisher;
     private final RenewalScheduler renewalScheduler;
@@ -38,7 +39,6 @@ final class LeaseFactory {
     private final WaitQueues waitQueues;
 
     LeaseFactory(EngineContext engineContext, ManagerLifecycle managerLifecycle, WaitQueues waitQueues) {
-        this.backend = engineContext.backend();
         this.clock = engineContext.clock();
         this.eventPublisher = engineContext.eventPublisher();
         this.renewalScheduler = engineContext.renewalScheduler();
@@ -53,7 +53,7 @@ final class LeaseFactory {
      * released then.
      *
      * @param releaser ends the lease later
-     * @param blockingWork releases a grant that cannot be used
+     * @param sender releases a grant that cannot be used
      * @throws IllegalStateException if the manager is closing; the lock is released then
      */
     AttemptResult create(
@@ -61,20 +61,20 @@ final class LeaseFactory {
             LockOptions options,
             AttemptContext attemptContext,
             ActiveLease.Releaser releaser,
-            Executor blockingWork) {
+            RequestSender sender) {
         Slot slot = grant.slot();
         LockRequest request = grant.request();
         ActiveLease lease = new ActiveLease(leaseServices, grant, options, attemptContext.handoverSeries(), releaser);
         Duration remaining = lease.remaining();
         if (remaining.isZero() || remaining.compareTo(options.minValidity()) < 0) {
-            blockingWork.execute(() -> releaseOrUndo(slot, request));
+            var unused = releaseOrUndo(sender, slot, request);
             return new AttemptResult.Failed(new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + slot.lockName() + "' was granted too late: its remaining validity was only " + remaining
                             + ", so it was released"));
         }
         if (!managerLifecycle.leaseStarted(lease)) {
-            blockingWork.execute(() -> releaseOrUndo(slot, request));
+            var unused = releaseOrUndo(sender, slot, request);
             throw ManagerLifecycle.closedException();
         }
         waitQueues.leaseStarted(lease);
@@ -105,13 +105,18 @@ final class LeaseFactory {
         }
     }
 
-    /** Releases a lock that has no lease, and repeats the release in the background if it fails. */
-    void releaseOrUndo(Slot slot, LockRequest request) {
-        try {
-            Uninterruptibles.call(() -> slot.release(backend, request.withAnswerWithin(leaseServices.answerWithin())));
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, () -> "releasing lock '" + request.name() + "' failed; it is repeated", e);
-            undoQueue.addGrant(slot, request);
-        }
+    /** Releases a lock that has no lease, and repeats the release in the background if it fails. A closing manager waits for it. */
+    CompletableFuture<?> releaseOrUndo(RequestSender sender, Slot slot, LockRequest request) {
+        LockRequest release = request.withAnswerWithin(leaseServices.answerWithin());
+        return managerLifecycle.track(Futures.started(() -> Uninterruptibles.call(() -> sender.release(slot, release))
+                        .orElseThrow())
+                .exceptionally(failure -> {
+                    SafeLog.log(
+                            Level.DEBUG,
+                            () -> "releasing lock '" + request.name() + "' failed; it is repeated",
+                            failure);
+                    undoQueue.addGrant(slot, request);
+                    return Ownership.ABSENT;
+                }));
     }
 }

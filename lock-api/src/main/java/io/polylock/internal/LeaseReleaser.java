@@ -25,7 +25,6 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * Releases a lock, or hands it over to the next waiter of this manager in the same request. Thread-safe.
@@ -46,14 +45,13 @@ final class LeaseReleaser implements ActiveLease.Releaser {
     private final LockClock clock;
     private final EngineSettings engineSettings;
     private final UndoQueue undoQueue;
-    private final LockClock.Workers workers;
-    private final Executor requestPool;
     private final Duration answerWithin;
     private final ManagerLifecycle managerLifecycle;
     private final WaitQueues waitQueues;
     private final LeaseFactory leaseFactory;
     private final Optional<Handover> handover;
     private final SignalFollowUp signalFollowUp;
+    private final PostponedReleases postponedReleases;
 
     LeaseReleaser(
             EngineContext engineContext,
@@ -64,13 +62,12 @@ final class LeaseReleaser implements ActiveLease.Releaser {
         this.clock = engineContext.clock();
         this.engineSettings = engineContext.engineSettings();
         this.undoQueue = engineContext.undoQueue();
-        this.workers = engineContext.workers();
-        this.requestPool = engineContext.asyncRequestPool();
         this.answerWithin = engineContext.answerWithin();
         this.managerLifecycle = managerLifecycle;
         this.waitQueues = waitQueues;
         this.leaseFactory = leaseFactory;
         this.handover = engineContext.backend().feature(Handover.class);
+        this.postponedReleases = new PostponedReleases(engineContext, leaseFactory);
         this.signalFollowUp = new SignalFollowUp(engineContext, waitQueues);
     }
 
@@ -79,19 +76,19 @@ final class LeaseReleaser implements ActiveLease.Releaser {
         Optional<Waiter> nextWaiter =
                 handover.isPresent() && lease.canBeHandedOver() ? waitQueues.startHandover(lease) : Optional.empty();
         return nextWaiter.isPresent()
-                ? sender.call(() -> handOver(handover.get(), lease, nextWaiter.get()))
+                ? sender.call(lease.slot(), () -> handOver(handover.get(), lease, nextWaiter.get()))
                 : sender.release(lease.slot(), lease.request().withAnswerWithin(answerWithin));
     }
 
-    /** A closed manager drops the release, and the TTL ends the lock. */
     @Override
     public void releaseLater(ActiveLease lease, Duration delay) {
-        workers.after(
-                delay,
-                () -> requestPool.execute(() -> {
-                    leaseFactory.releaseOrUndo(lease.slot(), lease.request());
-                    followUp(lease);
-                }));
+        postponedReleases.add(lease, delay, () -> followUp(lease));
+    }
+
+    /** Starts the last requests of a closing manager, for the locks that it would otherwise leave taken. */
+    void startLastRequests() {
+        postponedReleases.leaveToStore().forEach(managerLifecycle::track);
+        undoQueue.sendAll().forEach(managerLifecycle::track);
     }
 
     @Override
@@ -151,7 +148,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
                 ended.handoverSeries().next(grant.validity().startNanos()));
         AttemptResult result;
         try {
-            result = leaseFactory.create(grant, nextWaiter.options(), attemptContext, this, Runnable::run);
+            result = leaseFactory.create(grant, nextWaiter.options(), attemptContext, this, leaseServices.sender());
         } catch (RuntimeException | Error e) {
             waitQueues.cancelHandover(nextWaiter);
             SafeLog.log(Level.DEBUG, () -> "lock '" + nextWaiter.name() + "' was handed over but could not be used", e);
@@ -160,9 +157,8 @@ final class LeaseReleaser implements ActiveLease.Releaser {
         if (!(result instanceof AttemptResult.Acquired acquired)) {
             waitQueues.cancelHandover(nextWaiter);
         } else if (!waitQueues.completeHandover(nextWaiter, acquired.lease())) {
-            acquired.lease().end();
-            // Runs on another thread, because the releasing thread must not wait for a second request.
-            requestPool.execute(acquired.lease()::releaseUnused);
+            // The releasing thread must not wait for a second request.
+            var unused = acquired.lease().startReleaseOfUnused();
         }
     }
 }

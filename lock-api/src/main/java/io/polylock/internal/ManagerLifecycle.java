@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -25,6 +26,7 @@ final class ManagerLifecycle {
     private final LockClock.Pause closerPause;
     private final Set<ActiveLease> leases = new LinkedHashSet<>();
     private final Set<RunningCall> calls = new LinkedHashSet<>();
+    private int trackedRequests;
     private boolean closing;
 
     /** A call that acquires a lock. Compared by identity. */
@@ -51,6 +53,20 @@ final class ManagerLifecycle {
 
     synchronized void callEnded(RunningCall runningCall) {
         calls.remove(runningCall);
+        closerPause.wake();
+    }
+
+    /** Makes a closing manager wait for a request that no call waits for. Returns its argument. */
+    CompletableFuture<?> track(CompletableFuture<?> request) {
+        synchronized (this) {
+            trackedRequests++;
+        }
+        var unused = request.whenComplete((answer, failure) -> requestEnded());
+        return request;
+    }
+
+    private synchronized void requestEnded() {
+        trackedRequests--;
         closerPause.wake();
     }
 
@@ -96,6 +112,11 @@ final class ManagerLifecycle {
     /** Waits for the running calls and releases. A release may be a hand-over, whose grant needs another release. */
     void awaitNoRequests(Duration longest) throws InterruptedException {
         await(() -> calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded), longest);
+    }
+
+    /** Waits for the requests of {@link #track}. */
+    void awaitTrackedRequests(Duration longest) throws InterruptedException {
+        await(() -> trackedRequests == 0, longest);
     }
 
     private void await(BooleanSupplier condition, Duration longest) throws InterruptedException {

@@ -7,6 +7,7 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -19,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * Acquires and releases the locks of {@code acquireAll}. Thread-safe.
  *
  * <p>A call waits only for the first lock that it lacks, and holds no later one meanwhile, so calls cannot wait for each other forever.
- * To save round trips it begins with an {@link AcquireRound}. After a taken lock it asks for one after the other, so that it cannot starve.
+ * To save round trips it asks in {@link AcquireRound}s. After a taken lock these begin with two locks and double, so that few are taken in vain.
  */
 record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) {
 
@@ -38,23 +39,27 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
         long startNanos = now();
         List<LeaseHandle> leases = new ArrayList<>();
         try {
-            boolean hasRounds = sharesRoundTrips(locks)
-                    && wait.compareTo(LEAST_WAIT_FOR_A_ROUND) >= 0
-                    && !Thread.currentThread().isInterrupted();
-            if (hasRounds) {
-                acquireInRounds(locks, wait, startNanos, leases);
-            }
-            // The time of a round does not excuse a silent store.
-            long roundNanos = hasRounds ? now() - startNanos : 0;
-            for (AcquireRound.Lock lock : locks.subList(leases.size(), locks.size())) {
-                Duration remaining =
-                        leases.isEmpty() && !hasRounds ? wait : remainingWait(lock.name(), wait, startNanos);
-                leases.add(oneLock.acquire(
-                        lock.name(),
-                        lock.options(),
-                        remaining,
-                        wait.minus(remaining),
-                        wait.minus(remaining).minusNanos(roundNanos)));
+            int roundSize = AcquireRound.MOST_LOCKS;
+            long missedNanos = 0; // The time of a round that has missed does not excuse a silent store.
+            while (leases.size() < locks.size()) {
+                long roundStart = now();
+                List<AcquireRound.Lock> next =
+                        locks.subList(leases.size(), Math.min(locks.size(), leases.size() + roundSize));
+                AcquireRound.Result result = runRound(next, wait, startNanos, leases);
+                if (result.missed().isPresent()) {
+                    missedNanos += now() - roundStart;
+                    roundSize = 1;
+                }
+                if (result.missed().isPresent() || result.kept().isEmpty()) {
+                    AcquireRound.Lock lock = locks.get(leases.size());
+                    Duration remaining = leases.isEmpty() && result.missed().isEmpty()
+                            ? wait
+                            : remainingWait(lock.name(), wait, startNanos);
+                    Duration before = wait.minus(remaining);
+                    leases.add(oneLock.acquire(
+                            lock.name(), lock.options(), remaining, before, before.minusNanos(missedNanos)));
+                }
+                roundSize = Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
             leases.forEach(LeaseHandle::requireHeld);
             return leases;
@@ -65,37 +70,41 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
         }
     }
 
-    private boolean sharesRoundTrips(List<?> locks) {
-        return locks.size() > 1 && !context.asyncLane().sender().blocks();
-    }
-
-    /** Adds the leases of the first locks, as far as they are free. */
-    private void acquireInRounds(
-            List<AcquireRound.Lock> locks, Duration wait, long startNanos, List<LeaseHandle> leases)
+    /** Adds the leases of the next locks, as far as they are free. Sends nothing if the time is too short. */
+    private AcquireRound.Result runRound(
+            List<AcquireRound.Lock> next, Duration wait, long startNanos, List<LeaseHandle> leases)
             throws InterruptedException {
+        Duration rest = rest(wait, startNanos);
+        if (wait.compareTo(LEAST_WAIT_FOR_A_ROUND) < 0
+                || isNearlyOver(rest)
+                || Thread.currentThread().isInterrupted()) {
+            return AcquireRound.Result.NONE;
+        }
         Duration answerWithin = context.answerWithin();
-        AcquireRound.Result result;
-        do {
-            result = round.run(
-                    locks.subList(leases.size(), locks.size()), wait.compareTo(answerWithin) < 0 ? wait : answerWithin);
-            leases.addAll(result.kept());
-            releaseUnused(result.unused(), rest(wait, startNanos));
-            if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted during the request for lock '"
-                        + locks.get(0).name() + "'");
-            }
-        } while (result.missed().isEmpty()
-                && !result.kept().isEmpty()
-                && leases.size() < locks.size()
-                && rest(wait, startNanos).compareTo(answerWithin) >= 0);
+        AcquireRound.Result result = round.run(next, rest.compareTo(answerWithin) < 0 ? rest : answerWithin);
+        leases.addAll(result.kept());
+        releaseUnused(result.unused(), rest(wait, startNanos));
+        if (Thread.interrupted()) {
+            throw new InterruptedException(
+                    "interrupted during the request for lock '" + next.get(0).name() + "'");
+        }
+        boolean mayBlameStore = !Waiter.isLate(wait.minus(rest), rest, answerWithin);
         if (result.missed().isPresent()
                 && result.missed().get() instanceof AttemptResult.Failed failed
                 && (failed.failure().outcome() == Outcome.REFUSED
-                        || rest(wait, startNanos).compareTo(LEAST_WAIT_FOR_A_ROUND.dividedBy(2)) < 0)) {
+                        || (mayBlameStore && isNearlyOver(rest(wait, startNanos))))) {
             context.eventPublisher()
-                    .failed(locks.get(leases.size()).name(), failed.failure().outcome(), now() - startNanos);
+                    .failed(
+                            next.get(result.kept().size()).name(),
+                            failed.failure().outcome(),
+                            now() - startNanos);
             throw failed.failure();
         }
+        return result;
+    }
+
+    private static boolean isNearlyOver(Duration rest) {
+        return rest.compareTo(LEAST_WAIT_FOR_A_ROUND.dividedBy(2)) < 0;
     }
 
     private Duration rest(Duration wait, long startNanos) {
@@ -113,47 +122,27 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
         throw LockTimeoutException.ofUsedUpWait(name.value(), elapsed);
     }
 
-    /** Continues in the background after a time, at most that of a request, or after a missing answer. */
+    /** Continues in the background after a time, at most that of a request. */
     private void releaseUnused(List<LeaseHandle> leases, Duration longest) {
-        Duration answerWithin = context.answerWithin();
-        if (!context.asyncLane().sender().blocks()) {
-            Futures.awaitAll(
-                    leases.stream().map(LeaseHandle::startReleaseOfUnused).toList(),
-                    context.clock(),
-                    longest.compareTo(answerWithin) < 0 ? longest : answerWithin);
-            return;
-        }
-        long startNanos = now();
-        boolean answered = true;
-        for (LeaseHandle lease : leases) {
-            if (answered && now() - startNanos < longest.toNanos()) {
-                answered = lease.releaseUnused() != ReleaseOutcome.UNKNOWN;
-            } else {
-                lease.end();
-                context.asyncRequestPool().execute(lease::releaseUnused);
-            }
-        }
+        Futures.awaitAll(
+                leases.stream().map(LeaseHandle::startReleaseOfUnused).toList(),
+                context.clock(),
+                longest.compareTo(context.answerWithin()) < 0 ? longest : context.answerWithin());
     }
 
     /** Releases leases in their order. Continues in the background when missing answers have cost two time limits. */
     void release(List<LeaseHandle> leases) {
-        int atOnce = sharesRoundTrips(leases) ? AcquireRound.MOST_LOCKS : 1;
         Duration patience = context.answerWithin().multipliedBy(2);
         int next = 0;
         while (next < leases.size() && patience.compareTo(Duration.ZERO) > 0) {
             long startNanos = now();
-            List<LeaseHandle> some = leases.subList(next, Math.min(leases.size(), next + atOnce));
+            List<LeaseHandle> some = leases.subList(next, Math.min(leases.size(), next + AcquireRound.MOST_LOCKS));
             if (!releaseAndAwait(some, patience)) {
                 patience = rest(patience, startNanos);
             }
             next += some.size();
         }
-        List<LeaseHandle> remaining = leases.subList(next, leases.size());
-        if (!remaining.isEmpty()) {
-            remaining.forEach(LeaseHandle::end);
-            // One task, so that the other threads stay free for asynchronous calls.
-            context.asyncRequestPool().execute(() -> remaining.forEach(LeaseHandle::release));
-        }
+        leases.subList(next, leases.size()).forEach(LeaseHandle::startRelease);
     }
 
     /** Returns false if an answer is missing. */

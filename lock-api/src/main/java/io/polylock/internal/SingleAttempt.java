@@ -3,74 +3,81 @@ package io.polylock.internal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.LockTimeoutException;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.lease.RequestSender;
+import io.polylock.internal.permit.PermitContext;
+import io.polylock.internal.permit.SlotSearch;
 import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The steps of an asynchronous call with a wait of zero, which skips the queue. Its waiter has the time limit of a request. */
+/** The steps of a call with a wait of zero, which skips the queue. Its waiter has the time limit of a request. */
 final class SingleAttempt implements AcquireSteps {
 
-    interface Start {
-        PendingAttempt within(Duration timeLimit) throws InterruptedException;
-    }
-
-    private final EngineContext engineContext;
+    private final EngineContext context;
     private final Waiter waiter;
-    private final Start start;
+    private final SlotSearch search;
 
-    /** Set by the request, or by the timeout that takes its place. */
+    /** Set by the first request, or by the timeout that takes its place. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
-    private Optional<PendingAttempt> sent = Optional.empty();
+    private long timeLimitNanos;
 
-    SingleAttempt(EngineContext engineContext, Waiter waiter, Start start) {
-        this.engineContext = engineContext;
+    SingleAttempt(EngineContext context, PermitContext slots, RequestSender sender, Waiter waiter) {
+        this.context = context;
         this.waiter = waiter;
-        this.start = start;
+        this.search = new SlotSearch(
+                slots, sender, waiter.name(), waiter.options(), waiter.recipient(), () -> timeLimitNanos);
+    }
+
+    /** Returns the lease of a search that has ended, or empty if other owners hold the lock. */
+    static Optional<LeaseHandle> lease(LockName name, AttemptResult result) {
+        if (result instanceof AttemptResult.Failed failed) {
+            throw failed.failure();
+        }
+        if (result instanceof AttemptResult.Contended contended
+                && contended.obstacle() == AttemptResult.Obstacle.OWN_REQUEST) {
+            throw TimeoutReason.heldByOwnRequest(name);
+        }
+        return result instanceof AttemptResult.Acquired acquired ? Optional.of(acquired.lease()) : Optional.empty();
     }
 
     @Override
     public void join() {}
 
-    /** The time limit counts from the call, because the request may have waited for a thread. */
+    /** The time limit counts from the call, because an asynchronous one may have waited for a place. */
     @Override
     public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
-        if (sent.isEmpty()) {
-            long remaining = waiter.remainingNanos(engineContext.clock().nanoTime());
-            if (remaining <= 0 || !decided.compareAndSet(false, true)) {
+        if (timeLimitNanos == 0) {
+            timeLimitNanos = waiter.remainingNanos(context.clock().nanoTime());
+            if (timeLimitNanos <= 0 || !decided.compareAndSet(false, true)) {
                 throw notSent();
             }
-            sent = Optional.of(start.within(Duration.ofNanos(remaining)));
-            if (!sent.get().answer().isDone()) {
-                return Optional.empty();
-            }
         }
-        AttemptResult result = sent.orElseThrow().result();
-        sent = Optional.empty();
-        if (result instanceof AttemptResult.Acquired acquired) {
-            return Optional.of(acquired.lease());
-        }
-        if (result instanceof AttemptResult.Contended contended) {
-            engineContext.eventPublisher().contended(waiter.name(), contended.freeIn());
-            throw new LockTimeoutException(waiter.name().value(), Duration.ZERO, contended.freeIn(), Optional.empty());
-        }
-        throw ((AttemptResult.Failed) result).failure();
+        return search.advance().map(result -> lease(waiter.name(), result)
+                .orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
     }
 
     @Override
     public Optional<CompletableFuture<?>> pendingAnswer() {
-        return sent.map(PendingAttempt::answer);
+        return search.pendingAnswer();
     }
 
     @Override
     public Duration pauseTime() {
         return Duration.ZERO;
+    }
+
+    @Override
+    public Slot nextSlot() {
+        return search.nextSlot();
     }
 
     @Override
@@ -82,7 +89,7 @@ final class SingleAttempt implements AcquireSteps {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
                 "lock '" + waiter.name() + "': the store did not answer the asynchronous calls before this one within "
-                        + engineContext.answerWithin());
+                        + context.answerWithin());
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -57,18 +58,22 @@ class AcquireAllTest {
                 .toList();
     }
 
+    private static List<String> numbered(int count) {
+        return IntStream.range(1_000, 1_000 + count).mapToObj(Integer::toString).toList();
+    }
+
     private static List<String> names(List<ScriptedBackend.Call> calls) {
         return calls.stream().map(call -> call.request().name().value()).toList();
     }
 
     @Test
-    void eachLockIsAcquiredOnceInTheOrderOfTheNamesAndReleasedInReverse() throws Exception {
-        Leases leases = acquireAll(NAMES, HOUR);
+    void eachLockIsAcquiredAndReleasedOnceAndAShortWaitAsksInTheOrderOfTheNames() throws Exception {
+        Leases leases = acquireAll(NAMES, Duration.ofMillis(99));
         assertThat(names(engineFixture.backend.acquires)).containsExactly("a", "b", "c");
         assertThat(leases.all()).extracting(Lease::lockName).containsExactly("a", "b", "c");
         assertThat(leases.all()).allSatisfy(lease -> assertThat(lease.isHeld()).isTrue());
         leases.close();
-        assertThat(names(engineFixture.backend.releases)).containsExactly("c", "b", "a");
+        assertThat(names(engineFixture.backend.releases)).containsExactlyInAnyOrder("c", "b", "a");
         assertThat(held()).isEmpty();
     }
 
@@ -108,7 +113,7 @@ class AcquireAllTest {
         assertThat(engineFixture.clock.nanoTime())
                 .isEqualTo(Duration.ofSeconds(3).toNanos());
         assertThat(held()).isEmpty();
-        assertThat(names(engineFixture.backend.acquires)).doesNotContain("c");
+        assertThat(names(engineFixture.backend.acquires)).containsOnlyOnce("c");
     }
 
     @Test
@@ -128,11 +133,13 @@ class AcquireAllTest {
             engineFixture.blockFor(Duration.ofSeconds(2));
             return step.get();
         });
-        assertThat(engineFixture.failureOf(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
+        assertThat(engineFixture.failureOf(() -> acquireAll(numbered(20), Duration.ofSeconds(3))))
                 .isInstanceOf(LockTimeoutException.class)
                 .hasMessage(
-                        "lock 'c' was not acquired within PT4S: earlier requests of the call used up the wait; wait longer");
-        assertThat(names(engineFixture.backend.acquires)).containsExactly("a", "b");
+                        "lock '1016' was not acquired within PT4S: earlier requests of the call used up the wait; wait longer");
+        assertThat(names(engineFixture.backend.acquires))
+                .as("two rounds of a blocking backend")
+                .containsExactlyInAnyOrderElementsOf(numbered(16));
         assertThat(held()).isEmpty();
     }
 
@@ -198,8 +205,8 @@ class AcquireAllTest {
     }
 
     @Test
-    void closingWaitsForTwoReleasesOnlyIfTheStoreDoesNotAnswer() throws Exception {
-        Leases leases = acquireAll(NAMES, HOUR);
+    void closingWaitsForTwoTimeLimitsOnlyIfTheStoreDoesNotAnswer() throws Exception {
+        Leases leases = acquireAll(numbered(600), HOUR);
         engineFixture.backend.onRelease(step -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
@@ -219,13 +226,13 @@ class AcquireAllTest {
 
     @Test
     void aFailedCallSpendsOneTimeLimitOnSlowReleases() throws Exception {
-        acquireByOtherClient("f", HOUR);
+        acquireByOtherClient("1029", HOUR);
         engineFixture.backend.onRelease(step -> {
             engineFixture.blockFor(Duration.ofSeconds(1));
             return step.get();
         });
 
-        assertThat(engineFixture.failureOf(() -> acquireAll(List.of("a", "b", "c", "d", "e", "f"), Duration.ZERO)))
+        assertThat(engineFixture.failureOf(() -> acquireAll(numbered(30), Duration.ZERO)))
                 .isInstanceOf(LockTimeoutException.class);
 
         assertThat(engineFixture.clock.nanoTime()).isEqualTo(EngineFixture.TIMEOUT.toNanos());
@@ -258,8 +265,7 @@ class AcquireAllTest {
 
     private void answerNoRequestFor(String name) {
         engineFixture.backend.onAcquire(step -> {
-            LockRequest request =
-                    ScriptedBackend.last(engineFixture.backend.acquires).request();
+            LockRequest request = engineFixture.backend.requestsOfThread.get().get(0);
             if (request.name().value().equals(name)) {
                 engineFixture.blockFor(request.answerWithin());
                 throw ScriptedBackend.noAnswer();

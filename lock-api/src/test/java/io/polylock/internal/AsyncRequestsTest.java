@@ -151,15 +151,10 @@ class AsyncRequestsTest {
             var unused = request.get();
             throw ScriptedBackend.noAnswer();
         });
-        store.onRelease(release -> {
-            fixture.blockFor(slow);
-            store.onRelease(Supplier::get);
-            return release.get();
-        });
         names(97).forEach(name -> call(name, Duration.ZERO).isDone());
         clock.advance(slow);
         assertThat(held(names(97))).hasSize(97);
-        assertThat(backend.inFlight).hasValue(0);
+        assertThat(backend.inFlight).hasValue(1);
 
         clock.advance(slow);
         assertThat(backend.inFlight).hasValue(16);

@@ -99,7 +99,7 @@ class CheckedFeaturesTest {
     private Object recording(Class<?> type, Object feature) {
         return Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (arguments != null) {
+                    if (arguments != null && !method.getName().equals("usesOperationsOf")) {
                         recordedArguments.add(Arrays.asList(arguments));
                     }
                     return invoke(feature, method, arguments);

@@ -168,6 +168,15 @@ public final class EngineFixture implements AutoCloseable {
         return otherClient.feature(Inspection.class).orElseThrow().inspect(new LockName(NAME), TIMEOUT);
     }
 
+    /** Reads the names of the taken locks and permits from the store, up to one page. */
+    List<String> takenLocks() {
+        Inspection.Page page = otherClient
+                .feature(Inspection.class)
+                .orElseThrow()
+                .list(Optional.empty(), Inspection.LARGEST_PAGE, TIMEOUT);
+        return page.holders().stream().map(Holder::name).toList();
+    }
+
     /** Acquires the free lock on the thread of the test. */
     public Lease acquire() {
         return acquire(lock);

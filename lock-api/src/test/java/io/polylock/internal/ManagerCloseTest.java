@@ -228,7 +228,7 @@ class ManagerCloseTest {
         for (int i = 0; i < 3; i++) {
             assertThatThrownBy(engineFixture.lock::tryAcquire).hasMessage("no answer");
         }
-        engineFixture.clock.join(startClosing(), Duration.ofSeconds(1));
+        engineFixture.clock.join(startClosing(), EngineFixture.TIMEOUT.plusSeconds(1));
         assertThatCode(() -> engineFixture.clock.advance(Duration.ofDays(1))).doesNotThrowAnyException();
     }
 

@@ -11,6 +11,7 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockEvent;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
+import io.polylock.spi.Handover;
 import io.polylock.spi.Holder;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class MinHoldTest {
 
@@ -139,12 +142,35 @@ class MinHoldTest {
     }
 
     @Test
-    void closingTheManagerDoesNotWaitAndLeavesTheLockToItsTtl() {
-        engineFixture.acquire(lock).release();
+    void aClosingManagerDoesNotWaitAndLeavesTheLockToItsTtlWithoutHandOvers() {
+        EngineFixture without = EngineFixture.withoutFeature(Handover.class);
+        without.acquire(without.lock.withMinHold(MIN_HOLD)).release();
+        without.close();
+        assertThat(without.clock.nanoTime()).isZero();
+        assertThat(without.holder().flatMap(Holder::remaining)).contains(EngineFixture.TTL);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aClosingManagerDoesNotWaitAndLetsTheStoreEndTheMinimumHold(LeaseKind kind) {
+        Lease lease = engineFixture.acquire(kind.of(lock));
+        advanceTo(EARLY);
+        lease.release();
         engineFixture.close();
-        assertThat(engineFixture.clock.nanoTime()).isZero();
+        assertThat(engineFixture.clock.nanoTime()).isEqualTo(EARLY.toNanos());
+        advanceTo(MIN_HOLD.minus(MILLISECOND));
+        assertThat(engineFixture.takenLocks()).hasSize(1);
+        advanceTo(MIN_HOLD);
+        assertThat(engineFixture.takenLocks()).isEmpty();
+    }
+
+    @Test
+    void aClosingManagerLeavesTheMinimumHoldOfTheNextHolderAlone() {
+        engineFixture.acquire(lock).release();
+        engineFixture.store.evict(EngineFixture.NAME);
+        engineFixture.acquireByOtherClient(EngineFixture.TTL);
+        engineFixture.close();
         assertFreeFrom(EngineFixture.TTL);
-        assertThat(engineFixture.backend.releases).isEmpty();
     }
 
     @Test

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests of readers and writers in one manager, with the requests that they send. */
+/** Tests of readers and writers in one manager, with the requests that they send. The backend has separate operations for readers. */
 class ReadLeasesTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -46,7 +46,7 @@ public final class ScriptedBackend implements LockBackend {
     final AtomicInteger inspections = new AtomicInteger();
     final AtomicInteger closeCalls = new AtomicInteger();
 
-    /** The renewals or the release that a script is called for, also while other threads send requests. */
+    /** The requests that a script is called for, also while other threads send requests. */
     @SuppressWarnings("ThreadLocalUsage") // one for each backend, so that tests share nothing
     final ThreadLocal<List<LockRequest>> requestsOfThread = ThreadLocal.withInitial(List::of);
 
@@ -124,6 +124,7 @@ public final class ScriptedBackend implements LockBackend {
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         acquires.add(new Call(request, clock.nanoTime()));
+        requestsOfThread.set(List.of(request));
         return acquireScript.apply(() -> store.tryAcquire(request));
     }
 

@@ -7,7 +7,6 @@ import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
-import io.polylock.LockTimeoutException;
 import io.polylock.ManagerOptions;
 import io.polylock.ReleaseOutcome;
 import io.polylock.spi.LockRequest;
@@ -147,21 +146,6 @@ class SlowStoreTest {
         engineFixture.run(held.get(permits - 1)::release);
 
         assertThat(engineFixture.clock.join(call, Duration.ofMinutes(1))).isEqualTo(ReleaseOutcome.RELEASED);
-    }
-
-    @Test
-    void aTimeoutNamesTheUnansweredAttemptThatMayHoldTheLock() throws Exception {
-        engineFixture.backend.onAcquire(onlyTheFirst(step -> {
-            var unused = step.get();
-            throw ScriptedBackend.noAnswer();
-        }));
-        engineFixture.backend.onRelease(step -> {
-            throw ScriptedBackend.noAnswer();
-        });
-
-        assertThat(engineFixture.failureOf(() -> engineFixture.lock.acquire(Duration.ofSeconds(3))))
-                .isInstanceOf(LockTimeoutException.class)
-                .hasMessageEndingWith("an earlier attempt of this call: no answer");
     }
 
     /** Applies a renewal at once, and answers after a delay, unless its time limit ends before. */

@@ -47,7 +47,7 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         }
     }
 
-    /** A closed manager leaves held leases, minimum holds, undos, and the releases that a fault has delayed to their TTL. */
+    /** A closed manager leaves held leases, minimum holds, and the undos and releases that a fault has delayed to their TTL. */
     private boolean isLeftByClose(Grant grant) {
         Client client = clients.stream()
                 .filter(one -> one.name.equals(grant.manager))

@@ -96,6 +96,14 @@ class EngineSimulationTest {
         });
     }
 
+    @Test
+    void findsACrowdOfReadersThatIsRenewedOneByOne() {
+        LongStream seeds = LongStream.range(0, 1_000).filter(seed -> Crowd.loadOf(seed) == Crowd.Load.MANY_LEASES);
+        UnaryOperator<LockBackend> separatesReaders = backend -> new DelegatingBackend(backend) {};
+        assertThat(firstViolation(seeds, separatesReaders).orElse("no violation"))
+                .contains("a crowd loses its read lease");
+    }
+
     private static void assertFinds(String violation, UnaryOperator<LockBackend> wrongBackend) {
         assertThat(firstViolation(LongStream.range(0, 1_000), wrongBackend).orElse("no violation"))
                 .startsWith("seed ")

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.simulation;
 
-import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -61,10 +60,11 @@ final class Ledger {
         return nextGrants.computeIfAbsent(manager, absent -> new CompletableFuture<>());
     }
 
-    Acquisition answered(String manager, LockRequest request, LockMode mode, Acquisition answer) {
+    Acquisition answered(String manager, LockRequest request, Acquisition answer) {
         String slot = request.name().value();
         if (answer instanceof Acquisition.Granted) {
-            Grant grant = grants.computeIfAbsent(request.owner(), owner -> new Grant(idOf(owner), manager, slot, mode));
+            Grant grant = grants.computeIfAbsent(
+                    request.owner(), owner -> new Grant(idOf(owner), manager, slot, request.mode()));
             if (grant.end <= world.now()) {
                 closed.add(new Closed(slot, grant.start, grant.end));
                 grant.start = world.now();

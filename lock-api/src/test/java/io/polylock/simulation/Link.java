@@ -118,6 +118,9 @@ final class Link {
             this.title = manager + " " + request.operation + " '" + request.slot + "' "
                     + request.owners.stream().map(world.ledger::idOf).collect(Collectors.joining(" "));
             this.timeout = world.schedule.after(request.limit, () -> fail(failure(Outcome.UNKNOWN)));
+            if (Crowd.isUnanswered(world, request.slot)) {
+                return;
+            }
             selectFault()
                     .filter(this::isPossible)
                     .ifPresentOrElse(this::cause, () -> arrive(() -> reply(execute(), latency())));

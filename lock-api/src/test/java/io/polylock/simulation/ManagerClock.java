@@ -99,8 +99,9 @@ final class ManagerClock extends DelegatingClock {
         return new Fault.InjectedError();
     }
 
+    /** The delays of the tasks of a crowd would add up. */
     private void delayNowAndThen() {
-        if (world.dice.oneIn(4)) {
+        if (world.setup.load() == Crowd.Load.NONE && world.dice.oneIn(4)) {
             world.sleep(world.dice.upTo(LONGEST_START));
         }
     }

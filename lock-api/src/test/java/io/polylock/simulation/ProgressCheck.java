@@ -165,11 +165,13 @@ final class ProgressCheck {
                 .filter(other -> !Collections.disjoint(other.locks, call.locks));
     }
 
-    /** Closes a manager during its calls. After the grace and one time limit, its threads and its listener have a second each. */
+    /** Closes a manager during its calls. After the grace and two time limits, its threads and its listener have a second each. */
     void close(Client client) {
         long took = client.close();
-        Duration longest =
-                world.setup.closeGrace().plus(world.setup.answerWithin()).plusMillis(2_250);
+        Duration longest = world.setup
+                .closeGrace()
+                .plus(world.setup.answerWithin().multipliedBy(2))
+                .plusMillis(2_250);
         if (took > longest.toNanos() + SLACK && client.disturbedUntil(List.of()) < world.now() - took) {
             world.fail("", world.now(), "progress: " + client.name + " closes only after " + World.millis(took));
         }

@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  */
 record Setup(
         List<Class<? extends BackendFeature>> features,
+        Readers readers,
+        Crowd.Load load,
         int managers,
         int callersPerManager,
         Duration latency,
@@ -41,9 +43,15 @@ record Setup(
         int permits,
         List<LockOptions> terms) {
 
+    /** How a backend with {@link ReadLeases} serves them. */
+    enum Readers {
+        BY_MODE,
+        SEPARATE
+    }
+
     static final Duration LONGEST_TTL = Duration.ofMinutes(10);
 
-    /** The only lock with permits. */
+    /** The name of the only lock of the callers with permits, and the beginning of such names of a crowd. */
     static final String POOL = "pool";
 
     private static final List<Class<? extends BackendFeature>> FEATURES = List.of(
@@ -57,15 +65,25 @@ record Setup(
             ResendingClient.class,
             Sharding.class);
 
-    static Setup of(Dice dice) {
+    private static final List<Class<? extends BackendFeature>> FEATURES_FOR_A_CROWD =
+            List.of(BatchRenewal.class, ReadLeases.class, Sharding.class);
+
+    static Setup of(Dice dice, Crowd.Load load) {
+        boolean hasCrowd = load != Crowd.Load.NONE;
+        List<Class<? extends BackendFeature>> some = dice.someOf(FEATURES);
         return new Setup(
-                dice.someOf(FEATURES),
+                FEATURES.stream()
+                        .filter(feature ->
+                                some.contains(feature) || (hasCrowd && FEATURES_FOR_A_CROWD.contains(feature)))
+                        .toList(),
+                dice.oneIn(4) && !hasCrowd ? Readers.SEPARATE : Readers.BY_MODE,
+                load,
                 dice.between(1, 3),
                 dice.between(1, 4),
                 dice.millis(1, 1, 3),
                 dice.millis(500, 2_000),
                 dice.millis(0, 50, 10_000),
-                dice.oneIn(3) ? List.of() : dice.someOf(List.of(Fault.values())),
+                dice.oneIn(3) || hasCrowd ? List.of() : dice.someOf(List.of(Fault.values())),
                 dice.oneOf(List.of(4, 10, 40)),
                 dice.oneOf(List.of("none", "hand over", "renew", "release")),
                 dice.someOf(List.of(Caller.Kind.values())),
@@ -94,19 +112,23 @@ record Setup(
 
     /** The names of a lock's permits in the store. */
     List<String> slotsOf(String lock) {
-        return IntStream.rangeClosed(1, lock.equals(POOL) ? permits : 1)
+        return IntStream.rangeClosed(1, lock.startsWith(POOL) ? permits : 1)
                 .mapToObj(permit -> permit == 1 ? lock : lock + "#permit-" + permit)
                 .toList();
     }
 
     String serverOf(String slot) {
+        if (load == Crowd.Load.SILENT_SERVER && slot.contains(Crowd.SILENT)) {
+            return "the silent server";
+        }
         return has(Sharding.class) ? "server " + Math.floorMod(slot.hashCode(), 2) : "the server";
     }
 
     @Override
     public String toString() {
         return managers + " managers with " + callersPerManager + " callers each, features "
-                + features.stream().map(Class::getSimpleName).toList() + ", faults " + faults + ", time limit "
+                + features.stream().map(Class::getSimpleName).toList() + ", load " + load + ", readers " + readers
+                + ", faults " + faults + ", time limit "
                 + answerWithin + ", close grace " + closeGrace + ", " + permits + " permits";
     }
 }

@@ -44,7 +44,11 @@ final class SimulatedBackend implements LockBackend {
         this.requests = requests;
         this.clock = clock;
         this.signals = new SimulatedSignals(link, requests);
-        this.features = List.of(new Async(), new Readers(), new OtherFeatures(), signals);
+        ReadLeases separate = new SeparateReaders();
+        ReadLeases readers = world.setup.readers() == Setup.Readers.SEPARATE
+                ? separate
+                : ReadLeases.of(this, separate::holdBackReaders);
+        this.features = List.of(new Async(), readers, new OtherFeatures(), signals);
     }
 
     int subscriptions() {
@@ -53,17 +57,21 @@ final class SimulatedBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return acquire(request, LockMode.WRITE);
+        Acquisition answer = link.send(requests.acquire(checked(request)));
+        if (answer instanceof Acquisition.Granted && world.happens(Fault.NO_TIMER)) {
+            clock.failTimerInThisStep();
+        }
+        return answer;
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return renewed(request, link.send(requests.renew(request, LockMode.WRITE)));
+        return renewed(request, link.send(requests.renew(checked(request))));
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return link.send(requests.release(request, LockMode.WRITE));
+        return link.send(requests.release(checked(request)));
     }
 
     @Override
@@ -77,12 +85,14 @@ final class SimulatedBackend implements LockBackend {
         signals.closeAll();
     }
 
-    private Acquisition acquire(LockRequest request, LockMode mode) {
-        Acquisition answer = link.send(requests.acquire(request, mode));
-        if (answer instanceof Acquisition.Granted && world.happens(Fault.NO_TIMER)) {
-            clock.failTimerInThisStep();
+    private LockRequest checked(LockRequest request) {
+        if (request.isRead() && world.setup.readers() == Setup.Readers.SEPARATE) {
+            world.fail(
+                    request.name().value(),
+                    world.now(),
+                    "safety: a backend that ignores the mode got the request of a reader");
         }
-        return answer;
+        return request;
     }
 
     private Ownership renewed(LockRequest request, Ownership answer) {
@@ -111,30 +121,29 @@ final class SimulatedBackend implements LockBackend {
 
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
-            return link.sendAsync(requests.acquire(request, LockMode.WRITE));
+            return link.sendAsync(requests.acquire(checked(request)));
         }
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            return link.sendAsync(requests.release(request, LockMode.WRITE));
+            return link.sendAsync(requests.release(checked(request)));
         }
     }
 
-    private final class Readers implements ReadLeases {
-
+    private final class SeparateReaders implements ReadLeases {
         @Override
         public Acquisition tryAcquireRead(LockRequest request) {
-            return acquire(request, LockMode.READ);
+            return link.send(requests.acquire(request.withMode(LockMode.READ)));
         }
 
         @Override
         public Ownership renewRead(LockRequest request) {
-            return renewed(request, link.send(requests.renew(request, LockMode.READ)));
+            return renewed(request, link.send(requests.renew(request.withMode(LockMode.READ))));
         }
 
         @Override
         public Ownership releaseRead(LockRequest request) {
-            return link.send(requests.release(request, LockMode.READ));
+            return link.send(requests.release(request.withMode(LockMode.READ)));
         }
 
         @Override
@@ -153,7 +162,8 @@ final class SimulatedBackend implements LockBackend {
 
         @Override
         public List<RenewResult> renewAll(List<LockRequest> renewals) {
-            List<Ownership> answers = link.send(requests.renewAll(renewals));
+            List<Ownership> answers = link.send(requests.renewAll(
+                    renewals.stream().map(SimulatedBackend.this::checked).toList()));
             return IntStream.range(0, renewals.size())
                     .<RenewResult>mapToObj(i -> new RenewResult.Answered(renewed(renewals.get(i), answers.get(i))))
                     .toList();

@@ -17,6 +17,7 @@ final class Simulation {
     private final MemoryStore store;
     private final SafetyCheck safety;
     private final ProgressCheck progress;
+    private final Crowd crowd;
     private final List<Client> clients = new ArrayList<>();
 
     /**
@@ -35,6 +36,7 @@ final class Simulation {
         for (int i = 1; i <= world.setup.managers(); i++) {
             clients.add(new Client(world, "m" + i, store, wrapper));
         }
+        this.crowd = new Crowd(world, clients.get(0), seed);
     }
 
     static Result run(long seed) {
@@ -56,12 +58,13 @@ final class Simulation {
     private void main() {
         CompletableFuture<Boolean> callsEnded = new CompletableFuture<>();
         List<CompletableFuture<Boolean>> threads = new ArrayList<>();
+        threads.add(crowd.start());
         for (Client client : clients) {
             for (int i = 1; i <= world.setup.callersPerManager(); i++) {
                 String name = client.name + " caller " + i;
                 threads.add(world.start(name, new Caller(world, client, name, safety, progress)));
             }
-            if (world.dice.oneIn(6)) {
+            if (world.dice.oneIn(6) && world.setup.load() == Crowd.Load.NONE) {
                 client.disrupt(client.name + " closer", callsEnded, () -> progress.close(client));
             }
         }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.simulation;
 
-import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Fencing;
@@ -25,33 +24,18 @@ record StoreRequests(World world, String manager, LockBackend store) {
         return store.feature(type).orElseThrow();
     }
 
-    Link.Request<Acquisition> acquire(LockRequest request, LockMode mode) {
-        return of(
-                "acquire",
-                request,
-                mode,
-                () -> answered(
-                        request,
-                        mode,
-                        mode == LockMode.READ
-                                ? feature(ReadLeases.class).tryAcquireRead(request)
-                                : store.tryAcquire(request)));
+    Link.Request<Acquisition> acquire(LockRequest request) {
+        return of("acquire", request, () -> answered(request, store.tryAcquire(request)));
     }
 
-    Link.Request<Ownership> renew(LockRequest request, LockMode mode) {
-        return of(
-                "renew",
-                request,
-                mode,
-                () -> world.ledger.renewed(
-                        request,
-                        mode == LockMode.READ ? feature(ReadLeases.class).renewRead(request) : store.renew(request)));
+    Link.Request<Ownership> renew(LockRequest request) {
+        return of("renew", request, () -> world.ledger.renewed(request, store.renew(request)));
     }
 
-    Link.Request<Ownership> release(LockRequest request, LockMode mode) {
-        return of("release", request, mode, () -> {
+    Link.Request<Ownership> release(LockRequest request) {
+        return of("release", request, () -> {
             world.ledger.released(request.owner());
-            return mode == LockMode.READ ? feature(ReadLeases.class).releaseRead(request) : store.release(request);
+            return store.release(request);
         });
     }
 
@@ -59,8 +43,7 @@ record StoreRequests(World world, String manager, LockBackend store) {
         return new Link.Request<>(
                 "hand over", heir.name().value(), List.of(giver, heir.owner()), heir.answerWithin(), () -> {
                     world.ledger.released(giver);
-                    return answered(
-                            heir, LockMode.WRITE, feature(Handover.class).handOver(giver, heir));
+                    return answered(heir, feature(Handover.class).handOver(giver, heir));
                 });
     }
 
@@ -72,7 +55,7 @@ record StoreRequests(World world, String manager, LockBackend store) {
                 requests.stream().map(LockRequest::owner).toList(),
                 Collections.min(requests.stream().map(LockRequest::answerWithin).toList()),
                 () -> requests.stream()
-                        .map(request -> renew(request, LockMode.WRITE).onStore().get())
+                        .map(request -> renew(request).onStore().get())
                         .toList());
     }
 
@@ -88,9 +71,9 @@ record StoreRequests(World world, String manager, LockBackend store) {
         return new Link.Request<>(operation, name.value(), List.of(), limit, onStore);
     }
 
-    private static <T> Link.Request<T> of(String operation, LockRequest request, LockMode mode, Supplier<T> onStore) {
+    private static <T> Link.Request<T> of(String operation, LockRequest request, Supplier<T> onStore) {
         return new Link.Request<>(
-                mode == LockMode.READ ? operation + " read" : operation,
+                request.isRead() ? operation + " read" : operation,
                 request.name().value(),
                 List.of(request.owner()),
                 request.answerWithin(),
@@ -98,8 +81,8 @@ record StoreRequests(World world, String manager, LockBackend store) {
     }
 
     /** Rounds the remaining TTL down to milliseconds, as Redis does, so it is zero in the last one. */
-    private Acquisition answered(LockRequest request, LockMode mode, Acquisition answer) {
-        world.ledger.answered(manager, request, mode, answer);
+    private Acquisition answered(LockRequest request, Acquisition answer) {
+        world.ledger.answered(manager, request, answer);
         if (answer instanceof Acquisition.Contended contended) {
             return new Acquisition.Contended(contended.freeIn().map(ttl -> Duration.ofMillis(ttl.toMillis())));
         }

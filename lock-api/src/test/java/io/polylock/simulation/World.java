@@ -25,7 +25,7 @@ final class World {
 
     World(long seed) {
         this.dice = new Dice(seed);
-        this.setup = Setup.of(dice);
+        this.setup = Setup.of(dice, Crowd.loadOf(seed));
         this.schedule = new RandomSchedule(dice.random());
         this.clock = schedule.newClock("application");
     }

@@ -8,6 +8,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
 import java.util.HashMap;
 import java.util.List;
@@ -72,10 +73,7 @@ final class Batches {
         Map<String, LockDocument> after = readAfterWrite(updates, deadline);
         return IntStream.range(0, updates.size())
                 .mapToObj(i -> failed.getOrDefault(
-                        i,
-                        new RenewResult.Answered(updates.get(i)
-                                .documentIn(after)
-                                .ownership(updates.get(i).owner()))))
+                        i, new RenewResult.Answered(updates.get(i).ownership(after))))
                 .toList();
     }
 
@@ -158,7 +156,7 @@ final class Batches {
             Map<String, LockDocument> before = read(updates(batch), BatchedRequest.latestDeadline(batch));
             long expected = batch.stream()
                     .map(BatchedRequest::content)
-                    .filter(update -> update.releases(update.documentIn(before)))
+                    .filter(update -> update.ownership(before) == Ownership.HELD)
                     .count();
             if (write(batch, Update::asStatement) != expected) {
                 throw new LockBackendException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import io.polylock.LockMode;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.ReadLeases;
 import java.util.EnumMap;
@@ -76,6 +77,18 @@ enum Change {
             }
             stages.put(client, RawBsonDocument.parse(text));
         }
+    }
+
+    /** Returns the change that does the same for an owner with this mode. */
+    Change inMode(LockMode mode) {
+        return mode == LockMode.WRITE
+                ? this
+                : switch (this) {
+                    case ACQUIRE -> ACQUIRE_READ;
+                    case RENEW -> RENEW_READ;
+                    case RELEASE -> RELEASE_READ;
+                    default -> this;
+                };
     }
 
     RawBsonDocument stage(Client client) {

@@ -34,8 +34,8 @@ final class LockCollection {
     }
 
     /** Returns the document as it is after the change, or a moment later. */
-    LockDocument acquire(Change change, LockRequest request) {
-        Update update = update(change, request);
+    LockDocument acquire(LockRequest request) {
+        Update update = update(Change.ACQUIRE, request);
         return EarlyTimeouts.repeat(
                 request.answerWithin(), deadline -> batches.acquires().run(update, deadline));
     }
@@ -56,7 +56,15 @@ final class LockCollection {
     }
 
     /** Returns the document as it was before the change. */
-    LockDocument extend(Change change, LockRequest request) {
+    LockDocument renew(LockRequest request) {
+        return extend(Change.RENEW, request);
+    }
+
+    void holdBackReaders(LockRequest request) {
+        LockDocument unused = extend(Change.HOLD_BACK_READERS, request);
+    }
+
+    private LockDocument extend(Change change, LockRequest request) {
         Update update = update(change, request);
         return EarlyTimeouts.repeat(
                 request.answerWithin(), deadline -> commands.modify(commands.findAndModify(update), deadline));
@@ -77,8 +85,8 @@ final class LockCollection {
     }
 
     /** Returns the document as it was before the change, or a moment earlier. */
-    LockDocument release(Change change, LockRequest request) {
-        return batches.releases().run(update(change, request), Deadline.in(request.answerWithin()));
+    LockDocument release(LockRequest request) {
+        return batches.releases().run(update(Change.RELEASE, request), Deadline.in(request.answerWithin()));
     }
 
     CompletableFuture<LockDocument> releaseAsync(LockRequest request) {
@@ -104,6 +112,6 @@ final class LockCollection {
                 .append("retention", new BsonInt64(retention.toMillis()))
                 .append("client", signals.client());
         Client client = signals.isWatched(request.name()) ? Client.WAITING : Client.NOT_WAITING;
-        return new Update(request.name(), change, client, variables);
+        return new Update(request.name(), change.inMode(request.mode()), client, variables);
     }
 }

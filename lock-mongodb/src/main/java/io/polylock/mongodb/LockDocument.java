@@ -3,9 +3,11 @@ package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Holder;
+import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
@@ -59,24 +61,34 @@ final class LockDocument {
         return text("owner").startsWith(beginning);
     }
 
-    /** Also true if a brief lease has ended before the document was read. */
-    boolean wasGrantedTo(OwnerToken asker) {
-        return ownership(asker) == Ownership.HELD
-                || (!isForeign() && isOwner(asker, fields) && !fields.containsKey("readers") && hasTokens());
+    /** The answer to an acquire request, if this is the document after it. */
+    Acquisition acquisition(LockRequest request) {
+        if (ownership(request) == Ownership.HELD || hadBriefLease(request)) {
+            return granted();
+        }
+        return contended(
+                request.isRead()
+                        ? readersHeldBackFor().or(() -> isGroup() ? Optional.of(ReadLeases.RETRY_WHEN_FULL) : freeIn())
+                        : freeIn().filter(time -> !isGroup()));
     }
 
-    /** As {@link #wasGrantedTo}, unless another reader has removed the ended lease in the meantime. */
-    boolean wasGrantedToReader(OwnerToken asker) {
-        boolean hasEnded = remaining().isEmpty() && readersHeldBackFor().isEmpty() && hasTokens();
-        return membership(asker) == Ownership.HELD || (hasEnded && !isForeign() && isOwner(asker, fields));
+    /** A brief lease may end before the document is read. That of a reader is missed if another reader has removed it meanwhile. */
+    private boolean hadBriefLease(LockRequest request) {
+        boolean fits = request.isRead()
+                ? remaining().isEmpty() && readersHeldBackFor().isEmpty()
+                : !fields.containsKey("readers");
+        return fits && !isForeign() && hasTokens() && isOwner(request.owner(), fields);
     }
 
-    Ownership ownership(OwnerToken asker) {
-        return remaining().isPresent() && !isGroup() && isOwner(asker, fields) ? Ownership.HELD : notHeld();
+    Ownership ownership(LockRequest request) {
+        return ownership(request.owner(), request.mode());
     }
 
-    Ownership membership(OwnerToken asker) {
-        return readers().stream().anyMatch(reader -> isOwner(asker, reader)) ? Ownership.HELD : notHeld();
+    Ownership ownership(OwnerToken owner, LockMode mode) {
+        boolean isHeld = mode == LockMode.READ
+                ? readers().stream().anyMatch(reader -> isOwner(owner, reader))
+                : remaining().isPresent() && !isGroup() && isOwner(owner, fields);
+        return isHeld ? Ownership.HELD : notHeld();
     }
 
     /** The remaining TTL. Empty if the lock is free or foreign. */

@@ -13,6 +13,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -44,7 +45,7 @@ public final class MongoLockBackend implements LockBackend {
                 handover,
                 (BatchRenewal) locks::renewAll,
                 signals,
-                new MongoReadLeases(locks),
+                ReadLeases.of(this, locks::holdBackReaders),
                 new MongoInspection(commands, locks),
                 new MongoAsyncRequests());
     }
@@ -83,29 +84,22 @@ public final class MongoLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return acquisition(request, locks.acquire(Change.ACQUIRE, request));
-    }
-
-    private static Acquisition acquisition(LockRequest request, LockDocument lock) {
-        if (lock.wasGrantedTo(request.owner())) {
-            return lock.granted();
-        }
-        return lock.contended(lock.isGroup() ? Optional.empty() : lock.freeIn());
+        return locks.acquire(request).acquisition(request);
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return locks.extend(Change.RENEW, request).ownership(request.owner());
+        return locks.renew(request).ownership(request);
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return released(request, locks.release(Change.RELEASE, request));
+        return released(request, locks.release(request));
     }
 
     private Ownership released(LockRequest request, LockDocument before) {
-        Ownership found = before.ownership(request.owner());
-        if (found == Ownership.HELD) {
+        Ownership found = before.ownership(request);
+        if (found == Ownership.HELD && !request.isRead()) {
             signals.released(request.name(), before);
         }
         return found;
@@ -113,7 +107,7 @@ public final class MongoLockBackend implements LockBackend {
 
     private Acquisition handOver(OwnerToken giver, LockRequest heir) {
         LockDocument lock = locks.handOver(giver, heir);
-        return lock.ownership(heir.owner()) == Ownership.HELD ? lock.granted() : lock.contended(lock.remaining());
+        return lock.ownership(heir) == Ownership.HELD ? lock.granted() : lock.contended(lock.remaining());
     }
 
     @Override
@@ -142,7 +136,7 @@ public final class MongoLockBackend implements LockBackend {
 
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
-            return locks.acquireAsync(request).thenApply(lock -> acquisition(request, lock));
+            return locks.acquireAsync(request).thenApply(lock -> lock.acquisition(request));
         }
 
         @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import io.polylock.LockMode;
 import io.polylock.spi.LockName;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
@@ -35,13 +36,11 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
         return change.stage(client).getByteBuffer().remaining() + BYTES_OF_VARIABLES;
     }
 
-    /** Whether this release would end a lease of that document. */
-    boolean releases(LockDocument lock) {
-        return (change == Change.RELEASE_READ ? lock.membership(owner()) : lock.ownership(owner())) == Ownership.HELD;
-    }
-
-    OwnerToken owner() {
-        return OwnerToken.of(variables.getString("owner").getValue());
+    /** Whether the owner of this renewal or release holds the lock in that document. */
+    Ownership ownership(Map<String, LockDocument> byName) {
+        LockMode mode = change == Change.RENEW_READ || change == Change.RELEASE_READ ? LockMode.READ : LockMode.WRITE;
+        return documentIn(byName)
+                .ownership(OwnerToken.of(variables.getString("owner").getValue()), mode);
     }
 
     LockDocument documentIn(Map<String, LockDocument> byName) {

@@ -25,7 +25,6 @@ import io.polylock.redis.internal.feature.RedisHandover;
 import io.polylock.redis.internal.feature.RedisInspection;
 import io.polylock.redis.internal.feature.RedisOperations;
 import io.polylock.redis.internal.feature.RedisQuorumMember;
-import io.polylock.redis.internal.feature.RedisReadLeases;
 import io.polylock.redis.internal.feature.RedisSplitPhase;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.sentinel.MasterLocator;
@@ -223,7 +222,6 @@ record RedisBackendBuilder(
             Optional<RedisReleaseSignals> signals) {
         List<BackendFeature> features = new ArrayList<>();
         features.add(new RedisHandover(operations, closable));
-        features.add(new RedisReadLeases(operations, closable));
         features.add(access == Access.CLIENT ? new GuardedResending() : new RedisBatchRenewal(operations, closable));
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {

@@ -12,6 +12,7 @@ import io.polylock.spi.BackendFeature;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ResendingClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +51,8 @@ public final class RedisLockBackend implements LockBackend {
         this.signals = signals;
         List<BackendFeature> all = new ArrayList<>(features);
         all.addAll(builder.asyncFeatures(this, operations, executor));
+        all.add(ReadLeases.of(
+                this, request -> operations.holdBackReaders(request).run(executor)));
         this.features = List.copyOf(all);
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
@@ -8,6 +10,7 @@ import io.polylock.redisson.ScriptQueues.Kind;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -16,6 +19,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.RenewResult;
 import io.polylock.spi.Sharding;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -82,15 +86,14 @@ public final class RedissonLockBackend implements LockBackend {
         this.signals = new RedissonReleaseSignals(internals, calls, executor);
         features.add(new FencingAndHandover());
         features.add(new Async());
-        features.add(new Readers());
+        features.add(ReadLeases.of(
+                this, request -> queues.run(Kind.ACQUIRE, request, () -> calls.holdBackReaders(request))));
         features.add(signals);
         features.add(new RedissonInspection(internals, calls, parser, executor, signals));
         if (internals.isCluster()) {
             features.add((Sharding) lock -> executor.masterOf(() -> internals.key(lock)));
         }
-        if (!internals.checksReplicas()) {
-            features.add(new RedissonBatchRenewal(calls, parser, executor));
-        }
+        features.add((BatchRenewal) this::renewAll);
     }
 
     /**
@@ -143,7 +146,11 @@ public final class RedissonLockBackend implements LockBackend {
     private Acquisition acquisition(LockRequest request, ScriptCall call, Object reply) {
         calls.masterConfirmed();
         evictionCheck.start(call.lockKey());
-        return parser.acquisition(reply, request.name());
+        Acquisition acquisition = parser.acquisition(reply, request.name());
+        if (request.isRead() && acquisition instanceof Acquisition.Granted) {
+            signalSeparately(request); // the reply does not tell whether the grant has started the group
+        }
+        return acquisition;
     }
 
     @Override
@@ -151,9 +158,27 @@ public final class RedissonLockBackend implements LockBackend {
         return parser.ownership(acknowledgement.run(calls.renew(request), Deadline.in(request.answerWithin())));
     }
 
+    private List<RenewResult> renewAll(List<LockRequest> requests) {
+        executor.requireOpen();
+        return queues.runNow(requests, calls::renew).stream().map(this::renewed).toList();
+    }
+
+    private RenewResult renewed(BatchedRequest<?, Object> renewal) {
+        try {
+            return new RenewResult.Answered(parser.ownership(renewal.reply()));
+        } catch (LockBackendException e) {
+            return new RenewResult.Failed(e);
+        }
+    }
+
+    /** The end of a group is signalled to all clients, also to this one. */
+    private Consumer<Object> beginRelease(LockRequest request) {
+        return request.isRead() ? reply -> {} : signals.beginRelease(request.name());
+    }
+
     @Override
     public Ownership release(LockRequest request) {
-        Consumer<Object> endRelease = signals.beginRelease(request.name());
+        Consumer<Object> endRelease = beginRelease(request);
         Object reply = ScriptExecutor.NOTHING;
         try {
             reply = queues.run(Kind.RELEASE, request, () -> calls.release(request));
@@ -166,7 +191,7 @@ public final class RedissonLockBackend implements LockBackend {
     private Ownership releasedOwnership(LockRequest request, Object reply) {
         Ownership ownership = parser.releasedOwnership(reply);
         warnIfUnsignalled(reply);
-        if (ownership == Ownership.HELD) {
+        if (request.isRead() ? reply.equals(ReadScripts.GROUP_ENDED) : ownership == Ownership.HELD) {
             signalSeparately(request);
         }
         return ownership;
@@ -225,46 +250,11 @@ public final class RedissonLockBackend implements LockBackend {
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            Consumer<Object> endRelease = signals.beginRelease(request.name());
+            Consumer<Object> endRelease = beginRelease(request);
             return queues.submit(Kind.RELEASE, request, () -> calls.release(request))
                     .whenComplete(
                             (reply, failure) -> endRelease.accept(failure == null ? reply : ScriptExecutor.NOTHING))
                     .thenApply(reply -> releasedOwnership(request, reply));
-        }
-    }
-
-    private final class Readers implements ReadLeases {
-
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            Object reply = queues.run(Kind.ACQUIRE, request, () -> calls.acquireRead(request));
-            calls.masterConfirmed();
-            evictionCheck.start(internals.key(request.name()));
-            Acquisition acquisition = parser.acquisition(reply, request.name());
-            if (acquisition instanceof Acquisition.Granted) {
-                signalSeparately(request); // the reply does not tell whether the grant has started the group
-            }
-            return acquisition;
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            return parser.ownership(acknowledgement.run(calls.renewRead(request), Deadline.in(request.answerWithin())));
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            Object reply = queues.run(Kind.RELEASE, request, () -> calls.releaseRead(request));
-            warnIfUnsignalled(reply);
-            if (reply.equals(ReadScripts.GROUP_ENDED)) {
-                signalSeparately(request);
-            }
-            return parser.releasedOwnership(reply);
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            Object unused = queues.run(Kind.ACQUIRE, request, () -> calls.holdBackReaders(request));
         }
     }
 

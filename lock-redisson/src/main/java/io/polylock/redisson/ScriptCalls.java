@@ -28,7 +28,9 @@ final class ScriptCalls {
     }
 
     ScriptCall acquire(LockRequest request) {
-        return call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), checksOfAcquire()));
+        return request.isRead()
+                ? signallingRead(ReadScripts.ACQUIRE, request, checksOfAcquire())
+                : call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), checksOfAcquire()));
     }
 
     /** To be called when the server has answered an acquire request. */
@@ -46,32 +48,21 @@ final class ScriptCalls {
     }
 
     ScriptCall renew(LockRequest request) {
+        String owner = request.isRead() ? request.owner().value() : ownerField(request.owner());
         return call(
-                LockScripts.RENEW,
+                request.isRead() ? ReadScripts.RENEW : LockScripts.RENEW,
                 request.name(),
-                concat(List.of(ownerField(request.owner()), ttlMillis(request), retentionMillis), countReplicas));
+                concat(List.of(owner, ttlMillis(request), retentionMillis), countReplicas));
     }
 
     ScriptCall release(LockRequest request) {
+        if (request.isRead()) {
+            return signallingRead(ReadScripts.RELEASE, request, countReplicasAtRelease);
+        }
         String key = internals.key(request.name());
         List<String> arguments =
                 List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), retentionMillis);
         return call(LockScripts.RELEASE, key, concat(arguments, countReplicasAtRelease));
-    }
-
-    ScriptCall acquireRead(LockRequest request) {
-        return signallingRead(ReadScripts.ACQUIRE, request, checksOfAcquire());
-    }
-
-    ScriptCall renewRead(LockRequest request) {
-        return call(
-                ReadScripts.RENEW,
-                request.name(),
-                concat(List.of(request.owner().value(), ttlMillis(request), retentionMillis), countReplicas));
-    }
-
-    ScriptCall releaseRead(LockRequest request) {
-        return signallingRead(ReadScripts.RELEASE, request, countReplicasAtRelease);
     }
 
     ScriptCall holdBackReaders(LockRequest request) {

@@ -7,6 +7,9 @@ import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RequestQueue;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -91,6 +95,23 @@ final class ScriptQueues implements AutoCloseable {
         } finally {
             queue.leave();
         }
+    }
+
+    /** Sends the scripts of holders in few round trips from the calling thread, past the queues, within the shortest time limit. */
+    List<BatchedRequest<Supplier<ScriptCall>, Object>> runNow(
+            List<LockRequest> requests, Function<LockRequest, ScriptCall> script) {
+        Duration limit = requests.stream()
+                .map(LockRequest::answerWithin)
+                .min(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+        List<Supplier<ScriptCall>> calls = requests.stream()
+                .<Supplier<ScriptCall>>map(request -> () -> script.apply(request))
+                .toList();
+        return requests.isEmpty()
+                ? List.of()
+                : master(() -> internals.key(requests.get(0).name()))
+                        .queue(Kind.HAND_OVER)
+                        .runNow(calls, Deadline.in(limit));
     }
 
     /** Runs a script without blocking. */

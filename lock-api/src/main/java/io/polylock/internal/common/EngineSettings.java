@@ -64,8 +64,8 @@ public record EngineSettings(
      * The numbers of threads, which start when they are needed.
      *
      * @param callbacks for loss actions, and as many again to complete futures
-     * @param asyncRequests for the blocking requests of asynchronous calls, and as many again for the queues of permits
-     * @param asyncSteps for the steps of asynchronous calls, if the backend can answer without blocking
+     * @param asyncRequests for the blocking acquire requests of asynchronous calls, and as many again for their releases, on each server
+     * @param asyncSteps for the steps of asynchronous calls and undos, which never block
      * @param renewals for each server, kind of renewal, and magnitude of its time limit
      * @param subscriptions for subscriptions to release signals
      */

@@ -2,15 +2,10 @@
 package io.polylock.internal.common;
 
 import io.polylock.LockMode;
-import io.polylock.spi.Acquisition;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
-import io.polylock.spi.LockRequest;
-import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 
 /**
- * The record in the store behind one permit, and the operations on it in one mode. The first permit has the name of its lock, so that a lock without permits, also that of
+ * The record in the store behind one permit, and the mode in which a lease uses it. The first permit has the name of its lock, so that a lock without permits, also that of
  * an older client, counts as one permit.
  *
  * @param lockName the name that the application uses, and that leases, events and exceptions report
@@ -35,22 +30,5 @@ public record Slot(LockName lockName, int permit, LockName storedName, LockMode 
 
     public boolean isRead() {
         return mode == LockMode.READ;
-    }
-
-    public Acquisition tryAcquire(LockBackend backend, LockRequest request) {
-        return isRead() ? readLeases(backend).tryAcquireRead(request) : backend.tryAcquire(request);
-    }
-
-    public Ownership renew(LockBackend backend, LockRequest request) {
-        return isRead() ? readLeases(backend).renewRead(request) : backend.renew(request);
-    }
-
-    public Ownership release(LockBackend backend, LockRequest request) {
-        return isRead() ? readLeases(backend).releaseRead(request) : backend.release(request);
-    }
-
-    /** {@code DistributedLock.withMode} has checked the feature. */
-    private static ReadLeases readLeases(LockBackend backend) {
-        return backend.feature(ReadLeases.class).orElseThrow();
     }
 }

@@ -43,7 +43,7 @@ public final class CompletionPool implements Executor {
         this.clock = clock;
         this.sharedTimer = sharedTimer;
         this.threads = threads;
-        this.pool = new ReliableExecutor(workers.lane("completion", threads), sharedTimer);
+        this.pool = ReliableExecutor.of(workers, "completion", threads, sharedTimer);
         this.sparePool = workers.lane("completion-spare", MOST_SPARE_THREADS);
     }
 

@@ -10,22 +10,23 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 
 /**
- * Completes futures on a thread pool. Futures that are left when the pool ends are completed on new threads,
+ * Completes futures on thread pools. Futures that are left when the pools end are completed on new threads,
  * because a caller that waits for one of them would otherwise wait forever. Thread-safe.
  */
-public final class FutureCompleter implements Executor {
+public final class FutureCompleter {
 
     private final LockClock clock;
-    private final Executor pool;
     private final Set<FutureTask<?>> pending = Collections.synchronizedSet(new LinkedHashSet<>());
 
-    public FutureCompleter(LockClock clock, Executor pool) {
+    public FutureCompleter(LockClock clock) {
         this.clock = clock;
-        this.pool = pool;
     }
 
-    @Override
-    public void execute(Runnable completion) {
+    public Executor on(Executor pool) {
+        return completion -> execute(completion, pool);
+    }
+
+    private void execute(Runnable completion, Executor pool) {
         // A FutureTask runs once, even if the pool and close() both start it.
         FutureTask<?> task = new FutureTask<>(completion, true);
         pending.add(task);
@@ -35,7 +36,7 @@ public final class FutureCompleter implements Executor {
         });
     }
 
-    /** Completes the remaining futures. Must be called after the pool has ended. */
+    /** Completes the remaining futures. Must be called after the pools have ended. */
     public void close() {
         for (FutureTask<?> task : List.copyOf(pending)) {
             pending.remove(task);

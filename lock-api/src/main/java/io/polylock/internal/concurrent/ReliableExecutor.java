@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,9 +17,18 @@ public final class ReliableExecutor implements Executor {
     private final Executor pool;
     private final SharedTimer sharedTimer;
 
-    public ReliableExecutor(Executor pool, SharedTimer sharedTimer) {
+    private ReliableExecutor(Executor pool, SharedTimer sharedTimer) {
         this.pool = pool;
         this.sharedTimer = sharedTimer;
+    }
+
+    /** Creates a pool as {@link LockClock.Workers#lane} does, also after the workers were closed. */
+    public static Executor of(LockClock.Workers workers, String name, int threads, SharedTimer sharedTimer) {
+        try {
+            return new ReliableExecutor(workers.lane(name, threads), sharedTimer);
+        } catch (RejectedExecutionException closed) {
+            return Runnable::run;
+        }
     }
 
     @Override

@@ -314,7 +314,7 @@ public final class ActiveLease {
         if (requestPermit.tryTake()) {
             return releaseWithPermit(sender);
         }
-        return sender.call(() -> Uninterruptibles.call(() -> requestPermit.take(services.answerWithin()))
+        return sender.call(slot, () -> Uninterruptibles.call(() -> requestPermit.take(services.answerWithin()))
                         .orElse(false))
                 .thenCompose(hasPermit -> hasPermit
                         ? releaseWithPermit(sender)

@@ -2,10 +2,10 @@
 package io.polylock.internal.lease;
 
 import io.polylock.ReleaseOutcome;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
-import io.polylock.spi.LockName;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,7 @@ public record AsyncReleases(
      *     ended within three, and it then continues
      */
     CompletableFuture<ReleaseOutcome> start(
-            LockName name, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+            Slot slot, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
         CompletableFuture<ReleaseOutcome> outcome = new CompletableFuture<>();
         AtomicBoolean started = new AtomicBoolean();
         Runnable giveUp = () -> outcome.complete(ReleaseOutcome.UNKNOWN);
@@ -39,7 +39,7 @@ public record AsyncReleases(
                 giveUp.run();
             }
         });
-        limiter.execute(name, () -> {
+        limiter.execute(slot, () -> {
             started.set(true);
             return Futures.started(() -> release.apply(sender))
                     .exceptionally(failure -> ReleaseOutcome.UNKNOWN)

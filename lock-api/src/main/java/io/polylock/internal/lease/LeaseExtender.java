@@ -7,7 +7,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.Uninterruptibles;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -16,10 +15,7 @@ import java.util.List;
 
 /** Renews a lease on the calling thread and gives it other options. Thread-safe. */
 public record LeaseExtender(
-        LockBackend backend,
-        EngineSettings engineSettings,
-        LeaseServices leaseServices,
-        RenewalScheduler renewalScheduler) {
+        EngineSettings engineSettings, LeaseServices leaseServices, RenewalScheduler renewalScheduler) {
 
     public void extend(Lease lease, LockName name, LockOptions options) {
         if (!(lease instanceof LeaseHandle handle)
@@ -59,7 +55,7 @@ public record LeaseExtender(
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit(lease));
             Validity validity = Validity.startingNow(leaseServices.clock(), request.ttl(), engineSettings);
             lease.extensionSent(request);
-            Ownership found = lease.slot().renew(backend, request);
+            Ownership found = leaseServices.sender().store().renew(request);
             if (found == Ownership.HELD) {
                 lease.extended(options, validity);
             } else {

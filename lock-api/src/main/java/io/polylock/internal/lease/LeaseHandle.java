@@ -142,13 +142,13 @@ public final class LeaseHandle implements Lease {
     /** Ends the lease, and releases it on a thread of the manager. The future completes on a thread that must not block. */
     public CompletableFuture<ReleaseOutcome> startRelease() {
         lease.end();
-        return lease.services().asyncReleases().start(lease.request().name(), lease::release);
+        return lease.services().asyncReleases().start(lease.slot(), lease::release);
     }
 
     /** Does the same without the minimum hold, as {@link #releaseUnused}. */
     public CompletableFuture<ReleaseOutcome> startReleaseOfUnused() {
         lease.end();
-        return lease.services().asyncReleases().start(lease.request().name(), lease::releaseNow);
+        return lease.services().asyncReleases().start(lease.slot(), lease::releaseNow);
     }
 
     /**

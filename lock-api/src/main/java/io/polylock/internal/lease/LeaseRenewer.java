@@ -4,8 +4,6 @@ package io.polylock.internal.lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.EngineSettings;
-import io.polylock.spi.BatchRenewal;
-import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -31,12 +29,10 @@ public final class LeaseRenewer {
         USUAL
     }
 
-    private final LockBackend backend;
+    private final Store store;
     private final LockClock clock;
     private final EngineSettings engineSettings;
     private final Duration answerWithin;
-    private final Optional<BatchRenewal> batchRenewal;
-    private final ServerLookup serverLookup;
 
     /**
      * The results of one call. A lease that is over is in neither list.
@@ -49,26 +45,26 @@ public final class LeaseRenewer {
 
     private record Renewal(ActiveLease lease, LockRequest request, Validity validity, int share) {}
 
-    public LeaseRenewer(LockBackend backend, LockClock clock, EngineSettings engineSettings, Duration answerWithin) {
-        this.backend = backend;
+    public LeaseRenewer(Store store, LockClock clock, EngineSettings engineSettings, Duration answerWithin) {
+        this.store = store;
         this.clock = clock;
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
-        this.batchRenewal = backend.feature(BatchRenewal.class);
-        this.serverLookup = new ServerLookup(backend);
     }
 
     String serverOf(ActiveLease lease) {
-        return serverLookup.serverOf(lease.request().name());
+        return store.serverOf(lease.request().name());
     }
 
-    private boolean sharesRequests(ActiveLease lease) {
-        return batchRenewal.isPresent() && !lease.slot().isRead();
+    boolean isSeparate(ActiveLease lease) {
+        return store.isSeparate(lease.slot().mode());
     }
 
     /** The number of leases like this one that may share a request. */
     int maxBatch(ActiveLease lease) {
-        return sharesRequests(lease) ? engineSettings.renewal().maxBatch() : 1;
+        return store.batchRenewal(lease.slot().mode()).isPresent()
+                ? engineSettings.renewal().maxBatch()
+                : 1;
     }
 
     long intervalNanos(ActiveLease lease) {
@@ -146,16 +142,13 @@ public final class LeaseRenewer {
     }
 
     private List<RenewResult> sendRequests(List<Renewal> renewals) {
-        if (renewals.size() > 1 && batchRenewal.isPresent()) {
-            return batchRenewal
-                    .get()
-                    .renewAll(renewals.stream().map(Renewal::request).toList());
+        List<LockRequest> requests = renewals.stream().map(Renewal::request).toList();
+        if (requests.size() > 1) {
+            return store.batchRenewal(requests.get(0).mode()).orElseThrow().renewAll(requests);
         }
-        List<RenewResult> results = new ArrayList<>(renewals.size());
-        for (Renewal renewal : renewals) {
-            results.add(new RenewResult.Answered(renewal.lease.slot().renew(backend, renewal.request)));
-        }
-        return results;
+        return requests.stream()
+                .<RenewResult>map(request -> new RenewResult.Answered(store.renew(request)))
+                .toList();
     }
 
     private static List<RenewResult> allFailed(List<Renewal> renewals, LockBackendException failure) {

@@ -31,14 +31,15 @@ public record LeaseServices(
 
     /** Returns whether the client of the store may send a request twice, so that the second release does not find the lease. */
     boolean mayResend() {
-        return sender.backend().feature(ResendingClient.class).isPresent();
+        return sender.store().backend().feature(ResendingClient.class).isPresent();
     }
 
     /** A client that sends requests again may report the failure of the second one after the first one was applied. */
     public boolean mayHaveBeenApplied(Throwable failure) {
         boolean isKnown = failure instanceof LockBackendException known && known.outcome() != Outcome.UNKNOWN;
         return !isKnown
-                || !sender.backend()
+                || !sender.store()
+                        .backend()
                         .feature(ResendingClient.class)
                         .map(ResendingClient::outcomeCoversAllCopies)
                         .orElse(true);

@@ -224,13 +224,13 @@ public final class RenewalScheduler {
 
     /**
      * The queue for renewals on one server with a time limit of the same magnitude. A request to a silent server, or
-     * with a long time limit, must not delay the renewal of another lease, which could expire in the meantime. Readers have
-     * their own threads, because each of them needs a request.
+     * with a long time limit, must not delay the renewal of another lease, which could expire in the meantime. Nor must the many
+     * single requests of a backend that serves its readers separately.
      */
     private synchronized RenewalQueue queue(String server, BatchKey key, ActiveLease lease, TimeLimit timeLimit) {
         int magnitude = Math.min(key.intervalMagnitude, magnitude(leaseRenewer.longestTimeLimitNanos()));
         String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
-                + (lease.slot().isRead() ? "read-" : "") + magnitude;
+                + (leaseRenewer.isSeparate(lease) ? "separate-" : "") + magnitude;
         Executor threads = pools.computeIfAbsent(
                 List.of(server, name),
                 absent -> workers.lane(name, engineSettings.threads().renewals()));

@@ -2,24 +2,45 @@
 package io.polylock.internal.lease;
 
 import io.polylock.internal.support.Futures;
+import io.polylock.spi.LockName;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * Limits the tasks that run at the same time. Further tasks wait in the order of their arrival. Thread-safe.
+ * Limits the tasks that run at the same time. The locks with waiting tasks take turns, and the tasks of one lock start in the order of
+ * their arrival. A lock gets a further place only while it has fewer than are free, so a busy or blocked one leaves half of them to the
+ * others. Thread-safe.
  */
 final class RequestLimiter {
+
+    /** The tasks of one lock. */
+    private static final class Share {
+        final LockName lock;
+        final Queue<Supplier<? extends CompletableFuture<?>>> waiting = new ArrayDeque<>(1);
+        int running;
+
+        Share(LockName lock) {
+            this.lock = lock;
+        }
+    }
+
+    private record Task(Share share, Supplier<? extends CompletableFuture<?>> start) {}
 
     private final Executor threads;
     private final IntSupplier limit;
 
     // guarded by this
-    private final Queue<Supplier<? extends CompletableFuture<?>>> waiting = new ArrayDeque<>();
+    private final Map<LockName, Share> shares = new HashMap<>();
+    private final Set<Share> turns = new LinkedHashSet<>();
     private int running;
     private boolean starting;
 
@@ -30,16 +51,20 @@ final class RequestLimiter {
     }
 
     /** Starts a task on the threads when there is room. It keeps its place until its future is complete. */
-    void execute(Supplier<? extends CompletableFuture<?>> task) {
-        synchronized (this) {
-            waiting.add(task);
-        }
+    void execute(LockName lock, Supplier<? extends CompletableFuture<?>> task) {
+        add(lock, task);
         startWaiting();
+    }
+
+    private synchronized void add(LockName lock, Supplier<? extends CompletableFuture<?>> task) {
+        Share share = shares.computeIfAbsent(lock, Share::new);
+        share.waiting.add(task);
+        turns.add(share);
     }
 
     /** Takes a place if one is free now, for a request of the calling thread. */
     synchronized boolean tryEnter() {
-        boolean isFree = waiting.isEmpty() && running < limit.getAsInt();
+        boolean isFree = running < limit.getAsInt();
         if (isFree) {
             running++;
         }
@@ -55,45 +80,62 @@ final class RequestLimiter {
         running--;
     }
 
+    private synchronized void giveBack(Share share) {
+        giveBack();
+        if (--share.running == 0 && share.waiting.isEmpty()) {
+            shares.remove(share.lock);
+        }
+    }
+
     /** One thread starts the tasks at a time. Otherwise each would start the next on its stack when the threads are closed. */
     void startWaiting() {
         synchronized (this) {
-            if (starting || waiting.isEmpty()) {
+            if (starting || turns.isEmpty()) {
                 return;
             }
             starting = true;
         }
-        for (var task = next(); task.isPresent(); task = next()) {
-            Supplier<? extends CompletableFuture<?>> start = task.get();
+        for (Optional<Task> next = next(); next.isPresent(); next = next()) {
+            Task task = next.get();
             try {
-                threads.execute(() -> run(start));
+                threads.execute(() -> run(task));
             } catch (RuntimeException | Error noThread) {
-                putBack(start);
+                putBack(task);
                 throw noThread;
             }
         }
     }
 
     /** The next task, or the end of a running one, starts it again. */
-    private synchronized void putBack(Supplier<? extends CompletableFuture<?>> task) {
-        waiting.add(task);
-        running--;
+    private synchronized void putBack(Task task) {
+        add(task.share.lock, task.start);
+        giveBack(task.share);
         starting = false;
     }
 
-    private synchronized Optional<Supplier<? extends CompletableFuture<?>>> next() {
-        starting = !waiting.isEmpty() && running < limit.getAsInt();
-        if (!starting) {
-            return Optional.empty();
-        }
-        running++;
-        return Optional.of(waiting.remove());
+    private synchronized Optional<Task> next() {
+        int free = turns.isEmpty() ? 0 : limit.getAsInt() - running;
+        Optional<Share> next =
+                free > 0 ? turns.stream().filter(share -> share.running < free).findFirst() : Optional.empty();
+        starting = next.isPresent();
+        return next.map(this::take);
     }
 
-    private void run(Supplier<? extends CompletableFuture<?>> task) {
-        CompletableFuture<?> unused = Futures.started(() -> task.get().thenRun(() -> {}))
+    private Task take(Share share) {
+        Task task = new Task(share, share.waiting.remove());
+        running++;
+        share.running++;
+        turns.remove(share);
+        if (!share.waiting.isEmpty()) {
+            turns.add(share);
+        }
+        return task;
+    }
+
+    private void run(Task task) {
+        CompletableFuture<?> unused = Futures.started(() -> task.start.get().thenRun(() -> {}))
                 .whenComplete((done, failure) -> {
-                    giveBack();
+                    giveBack(task.share);
                     startWaiting();
                 });
     }

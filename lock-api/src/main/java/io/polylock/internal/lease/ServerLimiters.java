@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
-import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockName;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.support.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Limits the asynchronous requests that are in flight, so that the {@link UndoQueue} has room for all of them if the connection breaks.
- * Each server has its own {@link RequestLimiter}, so that a silent one cannot take the places of the others. Thread-safe.
+ * Limits the requests of one kind that are in flight without a thread of the application. Each server has its own
+ * {@link RequestLimiter}, so that a silent one cannot take the places of the others. Thread-safe.
  */
 public final class ServerLimiters {
 
@@ -28,37 +28,61 @@ public final class ServerLimiters {
         int of(String server, int unassigned);
     }
 
-    private final ServerLookup serverLookup;
+    private final Store store;
     private final RequestLimiter ofUnknownServer;
     private final Function<String, RequestLimiter> newLimiter;
+    private final Function<String, RequestLimiter> newBlockingLimiter;
     private final Map<String, RequestLimiter> limiters = new ConcurrentHashMap<>();
+    private final Map<String, RequestLimiter> blockingLimiters = new ConcurrentHashMap<>();
 
-    public ServerLimiters(LockBackend backend, Executor threads, Limit limit) {
-        this.serverLookup = new ServerLookup(backend);
-        this.ofUnknownServer = new RequestLimiter(threads, () -> limit.of(ServerLookup.UNKNOWN, 0));
-        this.newLimiter = server -> new RequestLimiter(threads, () -> limit.of(server, ofUnknownServer.running()));
+    /**
+     * Starts no thread yet.
+     *
+     * @param limit applies to the requests that the backend can send without blocking
+     * @param blockingLimit applies to the others, each of which needs a thread
+     * @param threads returns the executor for each new limiter
+     */
+    public ServerLimiters(Store store, Limit limit, int blockingLimit, Supplier<Executor> threads) {
+        this.store = store;
+        String unknown = Store.UNKNOWN_SERVER;
+        this.ofUnknownServer = new RequestLimiter(threads.get(), () -> limit.of(unknown, 0));
+        this.limiters.put(unknown, ofUnknownServer);
+        this.newLimiter =
+                server -> new RequestLimiter(threads.get(), () -> limit.of(server, ofUnknownServer.running()));
+        this.newBlockingLimiter = server -> new RequestLimiter(threads.get(), () -> blockingLimit);
     }
 
-    /** Starts a task on the threads when the server of its lock has room. It keeps its place until its future is complete. */
-    public void execute(LockName name, Supplier<? extends CompletableFuture<?>> task) {
-        RequestLimiter first = limiterOf(name);
-        first.execute(() -> {
+    /** Starts a task on the threads when the server of its slot has room. It keeps its place until its future is complete. */
+    public void execute(Slot slot, Supplier<? extends CompletableFuture<?>> task) {
+        RequestLimiter first = limiterOf(slot);
+        first.execute(slot.lockName(), () -> {
             // The lock may have moved meanwhile, or its server was not known. Its undo would need room on the present
             // server.
-            RequestLimiter present = limiterOf(name);
+            RequestLimiter present = limiterOf(slot);
             if (present.equals(first)) {
                 return task.get();
             }
-            present.execute(task);
+            present.execute(slot.lockName(), task);
             return CompletableFuture.completedFuture(true);
         });
     }
 
-    /** Takes places for requests of the calling thread, up to the first lock whose server has no free one now. */
-    public Places tryEnter(List<LockName> names) {
+    /** Does the same as {@link #execute}, and returns the result of the task. */
+    public <T> CompletableFuture<T> submit(Slot slot, Supplier<? extends CompletableFuture<T>> task) {
+        CompletableFuture<CompletableFuture<T>> started = new CompletableFuture<>();
+        execute(slot, () -> {
+            CompletableFuture<T> result = Futures.started(task);
+            started.complete(result);
+            return result;
+        });
+        return started.thenCompose(result -> result);
+    }
+
+    /** Takes places for requests of the calling thread, up to the first slot whose server has no free one now. */
+    public Places tryEnter(List<Slot> slots) {
         Places places = new Places();
-        for (LockName name : names) {
-            RequestLimiter limiter = limiterOf(name);
+        for (Slot slot : slots) {
+            RequestLimiter limiter = limiterOf(slot);
             if (!limiter.tryEnter()) {
                 break;
             }
@@ -67,14 +91,15 @@ public final class ServerLimiters {
         return places;
     }
 
-    private RequestLimiter limiterOf(LockName name) {
-        String server = serverLookup.serverOf(name);
-        return server.equals(ServerLookup.UNKNOWN) ? ofUnknownServer : limiters.computeIfAbsent(server, newLimiter);
+    private RequestLimiter limiterOf(Slot slot) {
+        String server = store.serverOf(slot.storedName());
+        return store.asyncRequests(slot.mode()).isPresent()
+                ? limiters.computeIfAbsent(server, newLimiter)
+                : blockingLimiters.computeIfAbsent(server, newBlockingLimiter);
     }
 
     /** The places of one thread, which must {@link #leave} them once. */
     public static final class Places {
-
         private final List<RequestLimiter> taken = new ArrayList<>();
 
         private Places() {}

@@ -6,54 +6,73 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.spi.LockBackend;
+import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Releases the owner tokens of requests whose outcome is unknown, so that no lock stays taken without a holder. Each
  * release is repeated until two of them were answered at least one time limit of a request apart, because the first one
- * may reach the store before the request that it undoes. Each server has its own {@link UndoSender} and its own limit.
- * Thread-safe.
+ * may reach the store before the request that it undoes. Thread-safe.
+ *
+ * <p>Each server has its own limits. While it fails, its undos go one by one and occupy one connection. When it answers again, several go
+ * together: a failover leaves whole batches unknown, and a busy store would need many seconds for them.
  */
 public final class UndoQueue {
 
-    private final LockBackend backend;
+    /** Few, because renewals and releases may wait for the same connections. */
+    private static final int MOST_TOGETHER = 16;
+
+    private final RequestSender sender;
     private final LockClock clock;
     private final LockClock.Workers workers;
     private final EngineSettings engineSettings;
     private final Duration answerWithin;
     private final EventPublisher eventPublisher;
-    private final ServerLookup serverLookup;
-    private final Map<String, UndoSender> senders = new ConcurrentHashMap<>();
+    private final ServerLimiters limiters;
+    private final Set<String> answeringServers = ConcurrentHashMap.newKeySet();
     private final Map<OwnerToken, Entry> entries = new LinkedHashMap<>();
+    private final Map<LockName, Set<Entry>> entriesPerLock = new HashMap<>();
     private final Map<String, Integer> entriesPerServer = new HashMap<>();
-    private boolean closed;
+    private volatile boolean closed;
 
+    /** @param sender must not block the threads */
     public UndoQueue(
-            LockBackend backend,
+            RequestSender sender,
+            Executor threads,
             LockClock clock,
             LockClock.Workers workers,
             EngineSettings engineSettings,
             Duration answerWithin,
             EventPublisher eventPublisher) {
-        this.backend = backend;
+        this.sender = sender;
         this.clock = clock;
         this.workers = workers;
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
-        this.serverLookup = new ServerLookup(backend);
+        this.limiters = new ServerLimiters(
+                sender.store(),
+                (server, unassigned) -> answeringServers.contains(server) ? MOST_TOGETHER : 1,
+                1,
+                () -> threads);
     }
 
     /** Starts to undo an acquire request that the store may have granted, unless its undo is running already. */
@@ -76,7 +95,7 @@ public final class UndoQueue {
     }
 
     private Entry newEntry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
-        String server = serverLookup.serverOf(request.name());
+        String server = sender.store().serverOf(request.name());
         return new Entry(slot, request.withAnswerWithin(answerWithin), server, nextOwner, urgency, clock.nanoTime());
     }
 
@@ -90,6 +109,9 @@ public final class UndoQueue {
             }
             running.ifPresent(this::remove);
             entries.put(entry.request.owner(), entry);
+            entriesPerLock
+                    .computeIfAbsent(entry.request.name(), absent -> new HashSet<>())
+                    .add(entry);
             entriesPerServer.merge(entry.server, 1, Integer::sum);
             dropped = surplus(entry.server);
             dropped.ifPresent(this::remove);
@@ -122,6 +144,8 @@ public final class UndoQueue {
             boolean wasRunning = entries.remove(entry.request.owner(), entry);
             if (wasRunning) {
                 entriesPerServer.merge(entry.server, -1, Integer::sum);
+                entriesPerLock.computeIfPresent(
+                        entry.request.name(), (name, all) -> all.remove(entry) && all.isEmpty() ? null : all);
             }
             return wasRunning;
         }
@@ -146,6 +170,41 @@ public final class UndoQueue {
         }
     }
 
+    /** Returns whether a request that excludes a lease of this slot may hold its lock, because its undo has had no answer. */
+    public boolean mayHold(Slot slot) {
+        return hasEntry(
+                slot.storedName(),
+                entry -> entry.urgency != Urgency.RELEASED_ONCE && !(slot.isRead() && entry.slot.isRead()));
+    }
+
+    /** Returns whether the exclusive holder of a lock is a request that is being undone. */
+    public boolean isUndoing(LockName name, Holder holder) {
+        return hasEntry(
+                name,
+                entry -> !entry.slot.isRead()
+                        && entry.owners()
+                                .anyMatch(request -> request.owner().toString().equals(holder.ownerHint())));
+    }
+
+    private boolean hasEntry(LockName name, Predicate<Entry> condition) {
+        synchronized (entries) {
+            Set<Entry> ofLock = entriesPerLock.get(name);
+            return ofLock != null && ofLock.stream().anyMatch(condition);
+        }
+    }
+
+    /** Sends the releases of all running undos now, because a closing manager cannot wait for their timers. */
+    public List<CompletableFuture<Ownership>> sendAll() {
+        List<Entry> running;
+        synchronized (entries) {
+            running = List.copyOf(entries.values());
+        }
+        return running.stream()
+                .flatMap(entry ->
+                        entry.owners().map(request -> limiters.submit(entry.slot, () -> release(entry, request))))
+                .toList();
+    }
+
     /** Gives up all running undos. The locks are free at the end of their TTL. */
     public void close() {
         List<Entry> running;
@@ -153,27 +212,37 @@ public final class UndoQueue {
             closed = true;
             running = List.copyOf(entries.values());
             entries.clear();
+            entriesPerLock.clear();
             entriesPerServer.clear();
         }
         running.forEach(entry -> eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP));
     }
 
     private void execute(Entry entry) {
-        try {
-            senders.computeIfAbsent(
-                            serverLookup.serverOf(entry.request.name()),
-                            server -> new UndoSender(backend, clock, workers.lane("undo", 1)))
-                    .send(new UndoSender.Release(
-                            entry.slot,
-                            entry.request,
-                            () -> isRunning(entry),
-                            sentNanos -> answered(entry, sentNanos),
-                            failure -> failed(entry, failure)));
-        } catch (RejectedExecutionException managerClosed) {
-            end(entry, UndoStep.GIVEN_UP);
-        } catch (RuntimeException | Error noThread) {
-            executeLater(entry, entry.nextBackoff(engineSettings));
+        limiters.execute(entry.slot, () -> {
+            if (!isRunning(entry)) {
+                return CompletableFuture.completedFuture(Ownership.ABSENT);
+            }
+            long sentNanos = clock.nanoTime();
+            return release(entry, entry.request).whenComplete((found, failure) -> {
+                if (failure == null) {
+                    answered(entry, sentNanos);
+                } else {
+                    failed(entry, failure);
+                }
+            });
+        });
+    }
+
+    private CompletableFuture<Ownership> release(Entry entry, LockRequest request) {
+        if (closed) {
+            return CompletableFuture.completedFuture(Ownership.ABSENT);
         }
+        String server = sender.store().serverOf(request.name());
+        return sender.release(entry.slot, request.withAnswerWithin(answerWithin))
+                .whenComplete((found, failure) -> {
+                    boolean unused = failure == null ? answeringServers.add(server) : answeringServers.remove(server);
+                });
     }
 
     private void executeLater(Entry entry, Duration delay) {
@@ -233,7 +302,7 @@ public final class UndoQueue {
         private final LockRequest request;
         private final String server;
         private final long startNanos;
-        private Optional<LockRequest> nextOwner;
+        private volatile Optional<LockRequest> nextOwner;
         private volatile Urgency urgency;
         private long firstSentNanos;
         private Duration backoff = Duration.ZERO;
@@ -251,6 +320,10 @@ public final class UndoQueue {
             this.request = request;
             this.nextOwner = nextOwner;
             this.startNanos = startNanos;
+        }
+
+        Stream<LockRequest> owners() {
+            return Stream.concat(Stream.of(request), nextOwner.stream());
         }
 
         boolean isLessUrgentThan(Entry other) {

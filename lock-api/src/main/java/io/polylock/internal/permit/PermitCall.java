@@ -3,7 +3,9 @@ package io.polylock.internal.permit;
 
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.TimeoutReason;
@@ -13,20 +15,27 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** One call that waits for a permit: it searches unless other calls wait already, and then waits in its queue. Thread-safe. */
 final class PermitCall implements AcquireSteps {
+
+    private enum Phase {
+        NEW,
+        SEARCHING,
+        WAITING
+    }
 
     private final PermitContext context;
     private final PermitQueues queues;
     private final Waiter waiter;
     private final List<Object> queueKey;
+    private final SlotSearch search;
     private volatile boolean queued;
-    private volatile boolean searching;
-    private volatile TimeoutReason searchReason = new TimeoutReason();
 
     // used by the thread that runs the steps
-    private boolean started;
+    private Phase phase = Phase.NEW;
+    private long searchStartNanos;
     private boolean finalCheckDone;
     private Duration pauseTime = Duration.ZERO;
 
@@ -35,11 +44,13 @@ final class PermitCall implements AcquireSteps {
     private Optional<Throwable> failure = Optional.empty();
     private boolean left;
 
-    PermitCall(PermitContext context, PermitQueues queues, Waiter waiter) {
+    PermitCall(PermitContext context, PermitQueues queues, Waiter waiter, RequestSender sender) {
         this.context = context;
         this.queues = queues;
         this.waiter = waiter;
         this.queueKey = List.of(waiter.name(), waiter.options().asKey());
+        this.search = new SlotSearch(
+                context, sender, waiter.name(), waiter.options(), waiter.recipient(), this::nanosForSearch);
     }
 
     Waiter waiter() {
@@ -58,53 +69,47 @@ final class PermitCall implements AcquireSteps {
 
     @Override
     public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
-        context.slots().requireOpen();
-        if (Thread.interrupted()) {
-            throw new InterruptedException("interrupted while waiting for lock '" + waiter.name() + "'");
+        if (search.pendingAnswer().isEmpty()) {
+            context.slots().requireOpen();
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted while waiting for lock '" + waiter.name() + "'");
+            }
         }
-        Optional<LeaseHandle> lease = started ? Optional.empty() : start();
+        if (phase == Phase.NEW) {
+            start();
+        }
+        Optional<LeaseHandle> lease =
+                phase == Phase.SEARCHING ? search.advance().flatMap(this::searchEnded) : Optional.empty();
         lease = lease.or(this::takeResult);
-        if (lease.isEmpty()) {
+        if (lease.isEmpty() && phase == Phase.WAITING) {
             planPause();
         }
         return lease;
     }
 
-    private Optional<LeaseHandle> start() throws InterruptedException {
-        started = true;
+    private void start() {
         if (!queued) {
-            join(); // An asynchronous call may have waited for a thread since the last time.
+            join(); // An asynchronous call may have waited for a place since the last time.
         }
         if (queued) {
             context.eventPublisher().contended(waiter.name(), Optional.empty());
-            return Optional.empty();
         }
-        searching = true;
-        try {
-            return search();
-        } finally {
-            searching = false;
-        }
+        phase = queued ? Phase.WAITING : Phase.SEARCHING;
+        searchStartNanos = now();
     }
 
-    private Optional<LeaseHandle> search() throws InterruptedException {
-        PermitSearch search = new PermitSearch(context, waiter.name(), waiter.options(), this::nanosForSearch);
-        long start = now();
-        AttemptResult result = search.run(waiter.recipient());
-        queues.searchTook(now() - start);
+    private Optional<LeaseHandle> searchEnded(AttemptResult result) {
+        phase = Phase.WAITING;
+        queues.searchTook(now() - searchStartNanos);
         if (result instanceof AttemptResult.Acquired acquired) {
             return Optional.of(acquired.lease());
         }
-        searchReason = search.timeoutReason();
         if (result instanceof AttemptResult.Failed failed && failed.failure().outcome() == Outcome.REFUSED) {
             throw failed.failure();
         }
         if (waiter.remainingNanos(now()) > 0) {
             queues.join(this, search);
             queued = true;
-        }
-        if (result instanceof AttemptResult.Contended contended) {
-            context.eventPublisher().contended(waiter.name(), contended.freeIn());
         }
         return Optional.empty();
     }
@@ -138,15 +143,25 @@ final class PermitCall implements AcquireSteps {
     }
 
     @Override
+    public Optional<CompletableFuture<?>> pendingAnswer() {
+        return search.pendingAnswer();
+    }
+
+    @Override
+    public Slot nextSlot() {
+        return search.nextSlot();
+    }
+
+    @Override
     public Optional<RuntimeException> timeOut() {
-        return searching ? Optional.empty() : Optional.of(timeoutException());
+        return search.isAsking() ? Optional.empty() : Optional.of(timeoutException());
     }
 
     /** A timeout needs an answer for every slot, because a slot without one may be free. */
     private RuntimeException timeoutException() {
         Duration waited = waiter.timeOfCall(now());
         if (!queued) {
-            return searchReason.exception(waiter, waited);
+            return search.timeoutException(waiter, waited);
         }
         List<Duration> holderTtls = new ArrayList<>();
         for (Waiter slotWaiter : queues.slotWaiters(this)) {
@@ -156,8 +171,9 @@ final class PermitCall implements AcquireSteps {
             }
             taken.freeIn().ifPresent(holderTtls::add);
         }
-        return new LockTimeoutException(
-                waiter.name().value(), waited, holderTtls.stream().min(Comparator.naturalOrder()), Optional.empty());
+        Optional<Duration> freeIn = holderTtls.stream().min(Comparator.naturalOrder());
+        return TimeoutReason.afterOwnCalls(
+                TimeoutReason.allPermitsTaken(waiter, waited, freeIn), queues.grantsAhead(this));
     }
 
     /** Gives the call its lease. Returns false if the call has ended. */

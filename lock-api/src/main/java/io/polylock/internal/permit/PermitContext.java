@@ -3,10 +3,8 @@ package io.polylock.internal.permit;
 
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.queue.WaitQueues;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * The services that the permits of a manager use.
@@ -14,9 +12,4 @@ import java.util.Optional;
  * @param answerWithin the time limit of a request
  */
 public record PermitContext(
-        Slots slots,
-        WaitQueues waitQueues,
-        Optional<BatchRenewal> batchRenewal,
-        LockClock clock,
-        EventPublisher eventPublisher,
-        Duration answerWithin) {}
+        Slots slots, WaitQueues waitQueues, LockClock clock, EventPublisher eventPublisher, Duration answerWithin) {}

@@ -5,12 +5,15 @@ import io.polylock.Lease;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.lease.RequestSender;
+import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The calls of one manager that wait for permits, in the order of their arrival. Thread-safe: one monitor guards all queues, and
+ * The calls of one manager that wait for permits, in the order of their arrival. A permit is an exclusive lease on one of several names,
+ * so a lock cannot have more holders than names, and the store keeps no count. Thread-safe: one monitor guards all queues, and
  * waits are started and cancelled outside it.
  *
  * <ol>
@@ -32,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
  *       no request has followed on to another manager.
  * </ol>
  */
-final class PermitQueues {
+public final class PermitQueues {
 
     /** A longer search has probably waited for a new connection. */
     private static final long LONGEST_ROUND_TRIP_NANOS = Duration.ofMillis(125).toNanos();
@@ -46,20 +50,28 @@ final class PermitQueues {
 
         final List<Object> key;
         final LockOptions options;
-        final Set<PermitCall> calls = new LinkedHashSet<>();
+
+        /** Each call with the number of grants before it joined. */
+        final Map<PermitCall, Long> calls = new LinkedHashMap<>();
 
         /** The waits that have no grant yet. */
         final Set<SlotWait> waits = new LinkedHashSet<>();
 
+        long grants;
+
         CallQueue(PermitCall first) {
             this.key = first.queueKey();
             this.options = first.waiter().options();
-            calls.add(first);
+            calls.put(first, grants);
         }
     }
 
-    PermitQueues(PermitContext context) {
+    public PermitQueues(PermitContext context) {
         this.context = context;
+    }
+
+    public AcquireSteps newCall(Waiter waiter, RequestSender sender) {
+        return new PermitCall(context, this, waiter, sender);
     }
 
     void searchTook(long nanos) {
@@ -75,13 +87,13 @@ final class PermitQueues {
     synchronized boolean joinExisting(PermitCall call) {
         Optional<CallQueue> queue = Optional.ofNullable(queues.get(call.queueKey()));
         if (!call.hasLeft()) {
-            queue.ifPresent(existing -> existing.calls.add(call));
+            queue.ifPresent(existing -> existing.calls.put(call, existing.grants));
         }
         return queue.isPresent();
     }
 
     /** Adds a call whose search has just ended without a permit. */
-    void join(PermitCall call, PermitSearch search) {
+    void join(PermitCall call, SlotSearch search) {
         List<SlotWait> waits = new ArrayList<>();
         synchronized (this) {
             if (joinExisting(call) || call.hasLeft()) {
@@ -89,7 +101,8 @@ final class PermitQueues {
             }
             CallQueue queue = new CallQueue(call);
             for (int permit = 1; permit <= queue.options.permits(); permit++) {
-                waits.add(new SlotWait(queue, Slot.of(call.waiter().name(), permit), search.resultOf(permit)));
+                Slot slot = Slot.of(call.waiter().name(), permit);
+                waits.add(new SlotWait(queue, slot, search.resultOf(slot)));
             }
             queue.waits.addAll(waits);
             queues.put(queue.key, queue);
@@ -113,8 +126,15 @@ final class PermitQueues {
 
     synchronized boolean isFirst(PermitCall call) {
         return queueOf(call)
-                .filter(queue -> queue.calls.iterator().next() == call)
+                .filter(queue -> queue.calls.keySet().iterator().next() == call)
                 .isPresent();
+    }
+
+    /** The number of calls that have got a permit while this one waited behind them. */
+    synchronized long grantsAhead(PermitCall call) {
+        return queueOf(call)
+                .map(queue -> queue.grants - queue.calls.getOrDefault(call, 0L))
+                .orElse(0L);
     }
 
     /** Returns the waiters that wait on behalf of a call, one for each slot. */
@@ -126,7 +146,7 @@ final class PermitQueues {
     }
 
     private Optional<CallQueue> queueOf(PermitCall call) {
-        return Optional.ofNullable(queues.get(call.queueKey())).filter(queue -> queue.calls.contains(call));
+        return Optional.ofNullable(queues.get(call.queueKey())).filter(queue -> queue.calls.containsKey(call));
     }
 
     /** The wait of a queue for the next grant of one slot. */
@@ -162,7 +182,8 @@ final class PermitQueues {
             List<SlotWait> unused = List.of();
             synchronized (PermitQueues.this) {
                 if (recipient.isEmpty() && !queue.calls.isEmpty()) {
-                    recipient = queue.calls.stream().findFirst();
+                    recipient = queue.calls.keySet().stream().findFirst();
+                    queue.grants++;
                     queue.waits.remove(this);
                     unused = remove(queue, List.of(recipient.orElseThrow()));
                     if (!queue.calls.isEmpty()) {
@@ -178,7 +199,7 @@ final class PermitQueues {
 
         private void deliver(LeaseHandle lease) {
             if (recipient.filter(call -> call.grant(lease)).isEmpty()) {
-                lease.releaseUnused();
+                var unused = lease.startReleaseOfUnused();
             }
         }
 
@@ -187,7 +208,7 @@ final class PermitQueues {
             List<PermitCall> calls;
             List<SlotWait> unused;
             synchronized (PermitQueues.this) {
-                calls = recipient.map(List::of).orElseGet(() -> List.copyOf(queue.calls));
+                calls = recipient.map(List::of).orElseGet(() -> List.copyOf(queue.calls.keySet()));
                 unused = remove(queue, calls);
             }
             calls.forEach(call -> call.fail(failure));

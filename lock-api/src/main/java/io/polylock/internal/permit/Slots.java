@@ -4,7 +4,9 @@ package io.polylock.internal.permit;
 import io.polylock.Lease;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
+import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
 import java.time.Duration;
@@ -14,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 public interface Slots {
 
     /**
-     * A wait for one slot, without a deadline and without events. It runs on the threads of the manager for permits.
+     * A wait for one slot, without a deadline and without events. It runs on the threads of asynchronous calls.
      *
      * @param result completes on the same threads; cancelling it ends the wait and releases a later grant
      * @param start starts the wait, once
@@ -25,8 +27,10 @@ public interface Slots {
     void requireOpen();
 
     /** Sends one acquire request. */
-    AttemptResult ask(Slot slot, LockOptions options, Duration timeLimit, Recipient recipient)
-            throws InterruptedException;
+    PendingAttempt ask(RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, Recipient recipient);
+
+    /** What holds a slot that is taken. */
+    AttemptResult.Obstacle obstacle(Slot slot);
 
     Wait newWait(Slot slot, LockOptions options, Waiter.Origin origin);
 }

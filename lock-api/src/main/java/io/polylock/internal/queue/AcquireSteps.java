@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,13 +21,14 @@ public interface AcquireSteps {
 
     Duration pauseTime();
 
+    /** The slot for which the next run probably sends its request. Called between two runs, on any thread. */
+    Slot nextSlot();
+
     /**
      * The answer to a request that the last run has sent without blocking. It takes the place of the pause: the next run must follow
      * when it is complete, and not before, even if the call has ended, because the lock may have been granted.
      */
-    default Optional<CompletableFuture<?>> pendingAnswer() {
-        return Optional.empty();
-    }
+    Optional<CompletableFuture<?>> pendingAnswer();
 
     /** Returns the exception at the deadline. Empty while a request is in flight, which ends then too and may still be granted. */
     Optional<RuntimeException> timeOut();

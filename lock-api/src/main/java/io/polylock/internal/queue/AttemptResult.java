@@ -4,7 +4,9 @@ package io.polylock.internal.queue;
 import io.polylock.LockBackendException;
 import io.polylock.internal.lease.LeaseHandle;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The result of one acquire request. */
 public sealed interface AttemptResult {
@@ -13,11 +15,32 @@ public sealed interface AttemptResult {
     record Acquired(LeaseHandle lease) implements AttemptResult {}
 
     /**
-     * Another owner holds the lock.
+     * The lock is taken.
      *
      * @param freeIn the remaining TTL of the holder, if the store reported it
      */
-    record Contended(Optional<Duration> freeIn) implements AttemptResult {}
+    record Contended(Optional<Duration> freeIn, Obstacle obstacle) implements AttemptResult {
+
+        /** A lock of which nothing else is known. */
+        public static final Contended TAKEN = new Contended(Optional.empty(), Obstacle.OTHER_OWNER);
+
+        /** Combines the answers for two slots of one lock. */
+        public Contended and(Contended other) {
+            return new Contended(
+                    Stream.concat(freeIn.stream(), other.freeIn.stream()).min(Comparator.naturalOrder()),
+                    obstacle == Obstacle.OTHER_OWNER ? other.obstacle : obstacle);
+        }
+    }
+
+    /** The reason why a lock is taken. */
+    enum Obstacle {
+        /** Another owner holds it, or a waiting writer holds back a reader. */
+        OTHER_OWNER,
+        /** The group of readers is full. */
+        READER_LIMIT,
+        /** An earlier request of this manager, whose outcome is unknown, may hold it. */
+        OWN_REQUEST
+    }
 
     /** The request failed. If the store may have granted the lock, an undo has started. */
     record Failed(LockBackendException failure) implements AttemptResult {}

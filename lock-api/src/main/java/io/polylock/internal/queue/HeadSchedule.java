@@ -183,12 +183,10 @@ final class HeadSchedule {
         requestAt(now, reason);
     }
 
-    /** A reader of this manager has ended, and may have been the last one. */
+    /** A reader of this manager has ended, and the store signals nothing that tells the first waiter. */
     void readerEnded(long now) {
-        if (!hasSignals()) {
-            answerOutdated = true;
-            requestAt(now, WokenBy.LOCAL_RELEASE);
-        }
+        answerOutdated = true;
+        requestAt(now, WokenBy.LOCAL_RELEASE);
     }
 
     void failed(long now) {

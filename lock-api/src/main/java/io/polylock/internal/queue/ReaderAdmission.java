@@ -1,65 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
+import io.polylock.spi.ReadLeases;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * The readers of a queue that may ask without being first, because the lock is probably open to them. No reader is admitted behind a
  * writer. {@link WaitQueues} guards it.
  *
- * <p>Readers ask in parallel until one of them is not granted. After that each grant admits two more, so that many readers follow a writer
- * within a few round trips, and few ask in vain for a group that is full.
+ * <p>Readers ask in parallel, as many as a group can have, until one of them is not granted. The next grant admits all again, so that
+ * they follow a writer together. After a full group or a failure each grant admits only two more, so that few ask in vain.
  */
 final class ReaderAdmission {
 
-    private static final int ADMITTED_PER_GRANT = 2;
+    private static final int CAUTIOUS_GROWTH = 2;
 
     /** A request that is not granted starts the next round, which ends all admissions. */
     private int round = 1;
 
     private int admitted;
+    private int mostAdmitted = ReadLeases.MAX_READERS;
+    private int growthPerGrant = ReadLeases.MAX_READERS;
 
-    void admitIfAllOthersAre(Waiter reader, int others) {
-        if (admitted == others) {
-            admit(reader);
+    /**
+     * Takes the waiters in their order, and returns those that are admitted now. Passes no more waiters than a group can have.
+     *
+     * @param ownReaders the members of the group that belong to this manager
+     */
+    List<Waiter> admitMore(Collection<Waiter> waiters, int ownReaders) {
+        int room = Math.min(mostAdmitted, ReadLeases.MAX_READERS - ownReaders) - admitted;
+        if (room <= 0 || admitted == waiters.size()) {
+            return List.of();
         }
-    }
-
-    /** Takes the waiters in their order, and returns those that are admitted now. */
-    List<Waiter> admitMore(Stream<Waiter> waiters) {
-        List<Waiter> more = waiters.takeWhile(waiter -> waiter.slot().isRead())
-                .filter(reader -> !isAdmitted(reader))
-                .limit(ADMITTED_PER_GRANT)
-                .toList();
-        more.forEach(this::admit);
+        List<Waiter> more = new ArrayList<>();
+        for (Waiter waiter : waiters) {
+            if (!waiter.slot().isRead() || more.size() == room) {
+                break;
+            }
+            if (!isAdmitted(waiter)) {
+                waiter.admittedInRound = round;
+                more.add(waiter);
+            }
+        }
+        admitted += more.size();
         return more;
     }
 
-    /** Returns false if the waiter is not admitted. */
-    boolean startRequest(Waiter waiter) {
-        waiter.isAskingAsAdmitted = isAdmitted(waiter);
-        return waiter.isAskingAsAdmitted;
+    boolean isAdmitted(Waiter waiter) {
+        return waiter.admittedInRound == round;
     }
 
-    void notGranted(Waiter waiter) {
-        waiter.isAskingAsAdmitted = false;
+    void requestStarted(Waiter waiter) {
+        waiter.askedInRound = round;
+    }
+
+    /** A grant from before the last refusal does not show that the lock is open. */
+    void granted(Waiter reader) {
+        if (reader.askedInRound == round) {
+            mostAdmitted = Math.min(ReadLeases.MAX_READERS, mostAdmitted + growthPerGrant);
+        }
+    }
+
+    void notGranted(AttemptResult result) {
+        close();
+        if (!(result instanceof AttemptResult.Contended contended)
+                || contended.obstacle() == AttemptResult.Obstacle.READER_LIMIT) {
+            growthPerGrant = CAUTIOUS_GROWTH;
+        }
+    }
+
+    /** Ends all admissions, because a writer has the lock or is about to get it. */
+    void close() {
         round++;
         admitted = 0;
+        mostAdmitted = 0;
+        growthPerGrant = ReadLeases.MAX_READERS;
     }
 
     void remove(Waiter waiter) {
         if (isAdmitted(waiter)) {
             admitted--;
         }
-    }
-
-    private void admit(Waiter reader) {
-        reader.admittedInRound = round;
-        admitted++;
-    }
-
-    private boolean isAdmitted(Waiter waiter) {
-        return waiter.admittedInRound == round;
     }
 }

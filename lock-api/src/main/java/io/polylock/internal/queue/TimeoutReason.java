@@ -4,10 +4,13 @@ package io.polylock.internal.queue;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.queue.AttemptResult.Obstacle;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;
+import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Collects what is known about the holder of a lock, for the exception of a waiter that times out. Its owner
@@ -15,35 +18,35 @@ import java.util.Optional;
  */
 public final class TimeoutReason {
 
+    private static final Pattern GROUP_LABEL = Pattern.compile("readers \\([0-9]+\\)");
+
     private boolean seenHeld;
+    private Obstacle obstacle = Obstacle.OTHER_OWNER;
+
+    /** What an inspection has shown since the last release. It is more exact than an answer. */
+    private Optional<Obstacle> inspectedObstacle = Optional.empty();
+
     private Optional<Duration> freeIn = Optional.empty();
     private Optional<String> holderLabel = Optional.empty();
     private boolean inspected;
     private Optional<LockBackendException> failure = Optional.empty();
     private boolean failureCutShort;
 
-    /** An attempt that may have left the lock taken, and that later answers do not explain. */
-    private Optional<LockBackendException> unanswered = Optional.empty();
-
     /** Returns whether a failed request had less time than usual and used it up. */
     public static boolean wasCutShort(Duration timeLimit, Duration usualTimeLimit, long tookNanos) {
         return timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
     }
 
-    public void contended(Optional<Duration> holderTtl) {
+    public void contended(AttemptResult.Contended answer) {
         seenHeld = true;
-        freeIn = holderTtl;
+        freeIn = answer.freeIn();
+        obstacle = answer.obstacle();
         failure = Optional.empty();
     }
 
     public void failed(LockBackendException problem) {
         failure = Optional.of(problem);
         failureCutShort = false;
-        unanswered = problem.outcome() == Outcome.UNKNOWN ? failure : unanswered;
-    }
-
-    void firstWaiterLeft() {
-        unanswered = Optional.empty();
     }
 
     /** A request failed that had less time than usual, because its wait ended. That says little about the store. */
@@ -55,16 +58,20 @@ public final class TimeoutReason {
     }
 
     void heldByThisManager() {
-        seenHeld = true;
-        freeIn = Optional.empty();
+        contended(AttemptResult.Contended.TAKEN);
         holderLabel = Optional.empty();
-        inspected = false;
-        failure = Optional.empty();
+        released();
     }
 
     /** The lock may have another holder from now on. */
     void released() {
         inspected = false;
+        inspectedObstacle = Optional.empty();
+    }
+
+    /** Returns whether the last answer was that of a full group of readers. */
+    boolean isFull() {
+        return obstacle == Obstacle.READER_LIMIT;
     }
 
     /** Starts an inspection. Returns false if the holder was inspected before. */
@@ -74,7 +81,8 @@ public final class TimeoutReason {
         return needed;
     }
 
-    void inspected(Holder holder) {
+    void inspected(Holder holder, Obstacle shown) {
+        inspectedObstacle = Optional.of(shown);
         holderLabel = holder.label();
         freeIn = holder.remaining();
     }
@@ -98,9 +106,54 @@ public final class TimeoutReason {
                     "lock '" + name + "': the store did not answer the calls before this one in the queue within "
                             + waited));
         }
-        LockTimeoutException timeout = new LockTimeoutException(name.value(), waited, freeIn, holderLabel);
-        unanswered.ifPresent(timeout::initCause);
+        if (inspectedObstacle.orElse(obstacle) == Obstacle.OWN_REQUEST) {
+            return heldByOwnRequest(name);
+        }
+        LockTimeoutException timeout = timeout(waiter, waited);
         failure.ifPresent(timeout::addSuppressed);
         return timeout;
+    }
+
+    private LockTimeoutException timeout(Waiter waiter, Duration waited) {
+        if (waiter.options().hasPermits()) {
+            return allPermitsTaken(waiter, waited, freeIn);
+        }
+        String name = waiter.slot().lockName().value();
+        LockTimeoutException timeout = new LockTimeoutException(name, waited, freeIn, holderLabel);
+        if (!waiter.slot().isRead()) {
+            return timeout;
+        }
+        // In these two cases the time in the answer is not the TTL of a holder.
+        LockTimeoutException ofGroup = new LockTimeoutException(name, waited, Optional.empty(), holderLabel);
+        if (obstacle == Obstacle.READER_LIMIT) {
+            return ofGroup.withReason("it had the limit of " + ReadLeases.MAX_READERS + " readers");
+        }
+        if (holderLabel.filter(GROUP_LABEL.asMatchPredicate()).isPresent()) {
+            return ofGroup.withReason("a waiting writer held back new readers");
+        }
+        return holderLabel.isPresent() ? timeout : timeout.withReason("a writer held it or waited for it");
+    }
+
+    /** The timeout of a call for one of several permits. */
+    public static LockTimeoutException allPermitsTaken(Waiter waiter, Duration waited, Optional<Duration> freeIn) {
+        return new LockTimeoutException(waiter.slot().lockName().value(), waited, freeIn, Optional.empty())
+                .withReason("all " + waiter.options().permits() + " permits were taken");
+    }
+
+    /** Names the queue of the manager if calls have got the lock while this one waited behind them. */
+    public static LockTimeoutException afterOwnCalls(LockTimeoutException timeout, long grantsAhead) {
+        return grantsAhead == 0
+                ? timeout
+                : timeout.withReason(
+                        "it went to earlier calls in the queue of this lock manager, " + grantsAhead + " in all");
+    }
+
+    /** A lock that only the manager's own lost request may hold is not known to be taken. */
+    public static LockBackendException heldByOwnRequest(LockName name) {
+        return new LockBackendException(
+                Outcome.UNKNOWN,
+                "lock '" + name
+                        + "' may be held by an earlier request of this lock manager that the store did not answer;"
+                        + " try again, because the manager is releasing it");
     }
 }

@@ -3,6 +3,7 @@ package io.polylock.internal.queue;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockEvent.WokenBy;
+import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.HandoverSeries;
@@ -45,6 +46,7 @@ final class WaitQueue {
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
     private long signalsTrustedUntil;
+    private long grants;
 
     WaitQueue(long id, EngineSettings engineSettings, Turns turns, LockClock clock) {
         this.id = id;
@@ -60,6 +62,7 @@ final class WaitQueue {
 
     void add(Waiter waiter) {
         waiters.add(waiter);
+        waiter.earlierGrants = grants;
         planRemoval(Optional.empty());
     }
 
@@ -91,21 +94,24 @@ final class WaitQueue {
         plannedRemoval = removal;
     }
 
-    /** Lets the waiter that was added last ask at once, if it is a reader and nothing has stopped the calls before it. */
-    void admitIfReader(Waiter last) {
-        if (last.slot().isRead() && !headSchedule.awaitsOtherManager()) {
-            readers.admitIfAllOthersAre(last, waiters.size() - 1);
+    /** Returns the readers that may ask now, which the caller must wake. */
+    List<Waiter> admitReaders(int ownReaders) {
+        return readers.admitMore(waiters, ownReaders);
+    }
+
+    /** A waiter has got the lock, by its request or by a hand-over. */
+    void granted(Waiter waiter, long now) {
+        grants++;
+        if (waiter.slot().isRead()) {
+            headSchedule.readerGranted(now);
+            readers.granted(waiter);
+            timeoutReason.heldByThisManager();
         }
     }
 
-    /** Returns the readers that may ask now, which the caller must wake. */
-    List<Waiter> readerGranted(Waiter reader, long now) {
-        headSchedule.readerGranted(now);
-        return readers.admitMore(waiters.stream().filter(other -> other != reader));
-    }
-
+    /** The store signals the end of a group, but not a free place in a full one. A request in flight may find it full. */
     void readerEnded(long now) {
-        if (isWriterFirst()) {
+        if (isWriterFirst() ? !headSchedule.hasSignals() : timeoutReason.isFull() || asking.isPresent()) {
             headSchedule.readerEnded(now);
         }
     }
@@ -123,9 +129,6 @@ final class WaitQueue {
         waiters.remove(waiter);
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);
-        if (wasFirst) {
-            timeoutReason.firstWaiterLeft();
-        }
         if (wasFirst && waiter.slot().isRead() && isWriterFirst()) {
             headSchedule.requestNow(now); // the lock may be free, and closed only to readers
         }
@@ -165,11 +168,14 @@ final class WaitQueue {
                 return new WaitStep.Subscribe(id);
             }
             waiter.hasAsked = true;
+            readers.requestStarted(waiter);
             asking = Optional.of(waiter);
             return new WaitStep.Ask(headSchedule.startRequest(waiter.recipient(), now));
         }
-        if (hasTime && readers.startRequest(waiter)) {
+        if (hasTime && readers.isAdmitted(waiter)) {
             waiter.hasAsked = true;
+            waiter.isAskingAsAdmitted = true;
+            readers.requestStarted(waiter);
             return new WaitStep.Ask(new AttemptContext(waiter.recipient(), WokenBy.FIRST_ASK, HandoverSeries.NONE));
         }
         if (remaining <= 0) {
@@ -221,7 +227,7 @@ final class WaitQueue {
     }
 
     void notGranted(Waiter waiter, AttemptResult result, long now) {
-        if (endRequest(waiter)) {
+        if (endRequest(waiter, result)) {
             schedule(result, now);
         }
         remember(result);
@@ -234,10 +240,11 @@ final class WaitQueue {
     }
 
     /** Returns true if the answer decides when the queue asks again. That of an admitted reader may be older than the last one. */
-    private boolean endRequest(Waiter waiter) {
+    private boolean endRequest(Waiter waiter, AttemptResult result) {
         boolean wasForAll = isAskingForAll(waiter);
         asking = asking.filter(other -> other != waiter);
-        readers.notGranted(waiter);
+        waiter.isAskingAsAdmitted = false;
+        readers.notGranted(result);
         return wasForAll;
     }
 
@@ -251,14 +258,14 @@ final class WaitQueue {
 
     private void remember(AttemptResult result) {
         if (result instanceof AttemptResult.Contended contended) {
-            timeoutReason.contended(contended.freeIn());
+            timeoutReason.contended(contended);
         } else if (result instanceof AttemptResult.Failed failed) {
             timeoutReason.failed(failed.failure());
         }
     }
 
     void failedCutShort(Waiter waiter, LockBackendException failure, long now) {
-        if (endRequest(waiter)) {
+        if (endRequest(waiter, new AttemptResult.Failed(failure))) {
             headSchedule.failed(now);
         }
         timeoutReason.failedCutShort(failure);
@@ -266,6 +273,7 @@ final class WaitQueue {
 
     void heldByThisManager(long now) {
         asking = Optional.empty();
+        readers.close();
         headSchedule.heldByThisManager(now);
         timeoutReason.heldByThisManager();
     }
@@ -288,10 +296,12 @@ final class WaitQueue {
     }
 
     void leaseEnded(HandoverSeries series, Optional<ReleaseOutcome> outcome, long now) {
+        readers.close();
         headSchedule.leaseEnded(continues(series, now) ? series : series.ended(now), outcome, now);
     }
 
     void leftToOthers(HandoverSeries series, Duration timeToAsk, long now) {
+        readers.close();
         headSchedule.leftToOthers(series, timeToAsk, now);
         timeoutReason.heldByThisManager();
     }
@@ -323,11 +333,22 @@ final class WaitQueue {
         return subscription;
     }
 
-    void inspected(Holder holder) {
-        timeoutReason.inspected(holder);
+    void inspected(Holder holder, AttemptResult.Obstacle obstacle) {
+        timeoutReason.inspected(holder, obstacle);
     }
 
     RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        return timeoutReason.exception(waiter, waited);
+        RuntimeException failure = timeoutReason.exception(waiter, waited);
+        if (failure instanceof LockTimeoutException timeout) {
+            boolean isBehindWriter = waiter.slot().isRead() && isWriterFirst();
+            return afterOwnCalls(
+                    waiter,
+                    isBehindWriter ? timeout.withReason("a waiting writer of this lock manager was ahead") : timeout);
+        }
+        return failure;
+    }
+
+    LockTimeoutException afterOwnCalls(Waiter waiter, LockTimeoutException timeout) {
+        return TimeoutReason.afterOwnCalls(timeout, grants - waiter.earlierGrants);
     }
 }

@@ -17,12 +17,14 @@ import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The queues of one manager, one for each lock that a call waits for, and the leases that it holds. Thread-safe: one monitor guards
@@ -43,15 +45,20 @@ public final class WaitQueues {
     /** Has no readers. The store signals the end of their group, as if another manager held the lock. */
     private final Map<LockName, ActiveLease> ownLeases = new HashMap<>();
 
+    private final Map<LockName, Set<ActiveLease>> ownReaders = new HashMap<>();
     private long lastQueueId;
 
     /** The consequences of a change of a queue, which must run outside the monitor. */
-    private record Effects(Optional<Waiter> toWake, Optional<Subscription> unusedSubscription) {
+    private record Effects(List<Waiter> toWake, Optional<Subscription> unusedSubscription) {
 
-        static final Effects NONE = new Effects(Optional.empty(), Optional.empty());
+        static final Effects NONE = new Effects(List.of(), Optional.empty());
+
+        static Effects wake(Optional<Waiter> first, List<Waiter> admitted) {
+            return new Effects(Stream.concat(first.stream(), admitted.stream()).toList(), Optional.empty());
+        }
 
         void run() {
-            toWake.ifPresent(Waiter::wakeUp);
+            toWake.forEach(Waiter::wakeUp);
             unusedSubscription.ifPresent(WaitQueues::close);
         }
     }
@@ -67,15 +74,17 @@ public final class WaitQueues {
     public synchronized void join(Waiter waiter) {
         if (waiter.state != State.LEFT) {
             WaitQueue queue = queues.computeIfAbsent(waiter.name(), this::newQueue);
-            boolean isHeld = ownLeases.containsKey(waiter.name());
-            if (queue.isEmpty() && !isHeld) {
+            if (queue.isEmpty() && !ownLeases.containsKey(waiter.name())) {
                 queue.startWith(waiter, now());
             }
             queue.add(waiter);
-            if (!isHeld) {
-                queue.admitIfReader(waiter);
-            }
+            // Admits only this waiter, which runs next, because each other change admits the readers that it permits.
+            List<Waiter> unused = admitReaders(waiter.name(), queue);
         }
+    }
+
+    private List<Waiter> admitReaders(LockName name, WaitQueue queue) {
+        return queue.admitReaders(ownReaders.getOrDefault(name, Set.of()).size());
     }
 
     private WaitQueue newQueue(LockName name) {
@@ -133,20 +142,19 @@ public final class WaitQueues {
 
     private void leaveWithLease(Waiter waiter) {
         Effects effects;
-        List<Waiter> admitted = List.of();
         synchronized (this) {
-            Optional<WaitQueue> queue = queueOf(waiter);
-            if (waiter.slot().isRead()) {
-                admitted = queue.map(waiting -> waiting.readerGranted(waiter, now()))
-                        .orElse(admitted);
-            } else {
-                queue.ifPresent(waiting -> markHeldByThisManager(waiter.name(), waiting));
-            }
-            effects = remove(waiter, queueOfGrant -> staysAfterGrant(waiter.name(), queueOfGrant));
+            effects = removeGranted(waiter);
             waiter.state = State.LEFT;
         }
         effects.run();
-        admitted.forEach(Waiter::wakeUp);
+    }
+
+    private Effects removeGranted(Waiter waiter) {
+        queueOf(waiter).ifPresent(queue -> {
+            queue.granted(waiter, now());
+            markHeldByThisManager(waiter.name(), queue);
+        });
+        return remove(waiter, queue -> ownLeases.containsKey(waiter.name()) && queue.takesTurns());
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -170,20 +178,16 @@ public final class WaitQueues {
         }
         Optional<Waiter> newFirst = queue.get().remove(waiter, now());
         if (!queue.get().isEmpty()) {
-            return new Effects(newFirst, Optional.empty());
+            return Effects.wake(newFirst, admitReaders(waiter.name(), queue.get()));
         }
         return staysEmpty.test(queue.get())
                 ? removeLater(waiter.name(), queue.get())
                 : removeNow(waiter.name(), queue.get());
     }
 
-    private boolean staysAfterGrant(LockName name, WaitQueue queue) {
-        return ownLeases.containsKey(name) && queue.takesTurns();
-    }
-
     private Effects removeNow(LockName name, WaitQueue empty) {
         empty.planRemoval(Optional.empty());
-        return queues.remove(name, empty) ? new Effects(Optional.empty(), empty.subscription()) : Effects.NONE;
+        return queues.remove(name, empty) ? new Effects(List.of(), empty.subscription()) : Effects.NONE;
     }
 
     private Effects removeLater(LockName name, WaitQueue empty) {
@@ -237,8 +241,7 @@ public final class WaitQueues {
             if (waiter.state != State.HANDOVER_PENDING) {
                 return false;
             }
-            queueOf(waiter).ifPresent(queue -> markHeldByThisManager(waiter.name(), queue));
-            effects = remove(waiter, queue -> staysAfterGrant(waiter.name(), queue));
+            effects = removeGranted(waiter);
             waiter.handedOver = Optional.of(lease);
             waiter.state = State.HANDED_OVER;
         }
@@ -268,23 +271,33 @@ public final class WaitQueues {
 
     /** Lets the queue of a waiter ask at once if its lock may be free. */
     public void askAgain(Waiter waiter) {
-        updateAndWakeFirst(() -> queueOf(waiter), queue -> queue.askAgain(now()));
-    }
-
-    private void updateAndWakeFirst(Supplier<Optional<WaitQueue>> lookup, Consumer<WaitQueue> update) {
         Optional<Waiter> first;
         synchronized (this) {
-            Optional<WaitQueue> queue = lookup.get();
-            queue.ifPresent(update);
-            first = queue.flatMap(WaitQueue::first);
+            queueOf(waiter).ifPresent(queue -> queue.askAgain(now()));
+            first = queueOf(waiter).flatMap(WaitQueue::first);
         }
         first.ifPresent(Waiter::wakeUp);
     }
 
     public synchronized void leaseStarted(ActiveLease lease) {
-        if (!lease.slot().isRead()) {
+        if (lease.slot().isRead()) {
+            ownReaders
+                    .computeIfAbsent(lease.request().name(), absent -> new HashSet<>(2))
+                    .add(lease);
+        } else {
             ownLeases.put(lease.request().name(), lease);
         }
+    }
+
+    private synchronized Effects readerEnded(LockName name, ActiveLease lease) {
+        ownReaders.computeIfPresent(
+                name, (lock, readers) -> readers.remove(lease) && readers.isEmpty() ? null : readers);
+        WaitQueue queue = queues.get(name);
+        if (queue == null) {
+            return Effects.NONE;
+        }
+        queue.readerEnded(now());
+        return Effects.wake(queue.first(), admitReaders(name, queue));
     }
 
     /**
@@ -295,7 +308,7 @@ public final class WaitQueues {
     public void leaseEnded(ActiveLease lease, Optional<Duration> leftToOthers) {
         LockName name = lease.request().name();
         if (lease.slot().isRead()) {
-            updateAndWakeFirst(() -> Optional.ofNullable(queues.get(name)), queue -> queue.readerEnded(now()));
+            readerEnded(name, lease).run();
             return;
         }
         Optional<ReleaseOutcome> outcome = lease.releaseOutcome();
@@ -307,7 +320,7 @@ public final class WaitQueues {
                         time -> queue.leftToOthers(lease.handoverSeries(), time, now()),
                         () -> queue.leaseEnded(lease.handoverSeries(), outcome, now()));
                 if (!queue.isEmpty()) {
-                    effects = new Effects(queue.first(), Optional.empty());
+                    effects = Effects.wake(queue.first(), List.of());
                 } else {
                     effects = leftToOthers.isPresent() ? removeLater(name, queue) : removeNow(name, queue);
                 }
@@ -330,7 +343,7 @@ public final class WaitQueues {
                 queue.signalled(now());
             }
             if (!queue.isEmpty()) {
-                effects = new Effects(queue.first(), Optional.empty());
+                effects = Effects.wake(queue.first(), List.of());
             } else if (!ownLeases.containsKey(name) && queue.timeToStayEmpty().isZero()) {
                 effects = removeLater(name, queue); // on the timer, because this is a thread of the backend
             }
@@ -350,7 +363,8 @@ public final class WaitQueues {
             Optional<WaitQueue> queue = queue(name, queueId);
             queue.ifPresent(existing -> existing.subscribed(subscription, now()));
             effects = new Effects(
-                    queue.flatMap(WaitQueue::first), Optional.of(subscription).filter(unused -> queue.isEmpty()));
+                    queue.flatMap(WaitQueue::first).stream().toList(),
+                    Optional.of(subscription).filter(unused -> queue.isEmpty()));
         }
         effects.run();
     }
@@ -365,8 +379,8 @@ public final class WaitQueues {
         queue(name, queueId).ifPresent(WaitQueue::signalsUnavailable);
     }
 
-    public synchronized void inspected(LockName name, long queueId, Holder holder) {
-        queue(name, queueId).ifPresent(queue -> queue.inspected(holder));
+    public synchronized void inspected(LockName name, long queueId, Holder holder, AttemptResult.Obstacle obstacle) {
+        queue(name, queueId).ifPresent(queue -> queue.inspected(holder, obstacle));
     }
 
     /** Creates the exception for a waiter whose time is over. */
@@ -379,8 +393,11 @@ public final class WaitQueues {
         String name = waiter.slot().lockName().value();
         ActiveLease ownLease = ownLeases.get(waiter.name());
         if (ownLease != null) {
-            return LockTimeoutException.ofOwnLock(
+            LockTimeoutException timeout = LockTimeoutException.ofOwnLock(
                     name, waited, ownLease.remaining(), ownLease.request().label());
+            return queueOf(waiter)
+                    .map(queue -> queue.afterOwnCalls(waiter, timeout))
+                    .orElse(timeout);
         }
         return queueOf(waiter)
                 .map(queue -> queue.timeoutException(waiter, waited))

@@ -65,6 +65,12 @@ public final class Waiter {
     /** The round in which {@link ReaderAdmission} has admitted this reader; 0 if it has not. */
     int admittedInRound;
 
+    /** The round of its last request. */
+    int askedInRound;
+
+    /** The grants of the queue before this waiter joined it. */
+    long earlierGrants;
+
     boolean isAskingAsAdmitted;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
@@ -112,8 +118,12 @@ public final class Waiter {
 
     /** Returns whether other locks have used most of the wait, and left too little of it to blame a store that does not answer. */
     boolean startedLate() {
-        return origin.timeOfEarlierLocks().toNanos() > waitNanos
-                && waitNanos < origin.answerWithin().toNanos() / 2;
+        return isLate(origin.timeOfEarlierLocks(), Duration.ofNanos(waitNanos), origin.answerWithin());
+    }
+
+    /** The condition of {@link #startedLate}. */
+    public static boolean isLate(Duration timeOfEarlierLocks, Duration rest, Duration answerWithin) {
+        return timeOfEarlierLocks.compareTo(rest) > 0 && rest.compareTo(answerWithin.dividedBy(2)) < 0;
     }
 
     public long waitedNanos(long nowNanos) {

@@ -50,16 +50,7 @@ public final class RedisOperations {
 
     public RedisOperation<Acquisition> acquire(LockRequest request) {
         Optional<QueuePosition> position = queuePosition(request);
-        return acquiring(calls.acquire(request, position), request, position);
-    }
-
-    RedisOperation<Acquisition> acquireRead(LockRequest request) {
-        Optional<QueuePosition> position = queuePosition(request);
-        return acquiring(calls.acquireRead(request, position), request, position);
-    }
-
-    private RedisOperation<Acquisition> acquiring(
-            Script.Call call, LockRequest request, Optional<QueuePosition> position) {
+        Script.Call call = request.isRead() ? calls.acquireRead(request, position) : calls.acquire(request, position);
         return new RedisOperation<>(call, QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> {
             Acquisition acquisition = replies.acquisition(reply, request.name(), place);
             answered(position);
@@ -71,23 +62,13 @@ public final class RedisOperations {
     }
 
     public RedisOperation<Ownership> renew(LockRequest request) {
-        return new RedisOperation<>(calls.renew(request), QueueKind.HOLDER, request.answerWithin(), replies::ownership);
-    }
-
-    RedisOperation<Ownership> renewRead(LockRequest request) {
-        return new RedisOperation<>(
-                calls.renewRead(request), QueueKind.HOLDER, request.answerWithin(), replies::ownership);
+        Script.Call call = request.isRead() ? calls.renewRead(request) : calls.renew(request);
+        return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), replies::ownership);
     }
 
     public RedisOperation<Ownership> release(LockRequest request) {
-        return releasing(calls.release(request, queuePosition(request)), request);
-    }
-
-    RedisOperation<Ownership> releaseRead(LockRequest request) {
-        return releasing(calls.releaseRead(request), request);
-    }
-
-    private RedisOperation<Ownership> releasing(Script.Call call, LockRequest request) {
+        Script.Call call =
+                request.isRead() ? calls.releaseRead(request) : calls.release(request, queuePosition(request));
         return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), (reply, place) -> {
             if (ReplyParser.isSignalForbidden(reply)) {
                 publishForbidden.log();
@@ -98,7 +79,7 @@ public final class RedisOperations {
         });
     }
 
-    RedisOperation<Object> holdBackReaders(LockRequest request) {
+    public RedisOperation<Object> holdBackReaders(LockRequest request) {
         return new RedisOperation<>(
                 calls.holdBackReaders(request), QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> reply);
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal;
+package io.polylock.internal.queue;
 
-import io.polylock.internal.queue.AttemptResult;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -10,17 +9,14 @@ import java.util.concurrent.CompletableFuture;
  * @param answer completes when it has, on any thread
  * @param finish turns the answer into a lease or an undo; must be called once afterwards
  */
-record PendingAttempt(CompletableFuture<?> answer, Finish finish) {
+public record PendingAttempt(CompletableFuture<?> answer, Finish finish) {
 
-    interface Finish {
+    /** The rest of an attempt. */
+    public interface Finish {
         AttemptResult run() throws InterruptedException;
     }
 
-    static PendingAttempt of(AttemptResult result) {
-        return new PendingAttempt(CompletableFuture.completedFuture(result), () -> result);
-    }
-
-    AttemptResult result() throws InterruptedException {
+    public AttemptResult result() throws InterruptedException {
         return finish.run();
     }
 }

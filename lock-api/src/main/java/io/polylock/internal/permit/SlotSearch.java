@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.permit;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.lease.RequestSender;
+import io.polylock.internal.lease.Store;
+import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.AttemptResult.Contended;
+import io.polylock.internal.queue.PendingAttempt;
+import io.polylock.internal.queue.Recipient;
+import io.polylock.internal.queue.TimeoutReason;
+import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.support.Futures;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * One search for a free slot of a lock. An exclusive lock and a reader have one slot, so their search is one request. A search for a
+ * permit is not atomic, and can miss one that is released meanwhile. Advanced by one thread at a time.
+ *
+ * <ol>
+ *   <li>The search asks for the permits that this manager does not hold, in random order, so that managers rarely collide.
+ *   <li>After three misses it probes the other slots, in one round trip for each server, and skips those that have an owner.
+ *   <li>It ends with the first grant, with the first failure, or at the deadline.
+ * </ol>
+ */
+public final class SlotSearch {
+
+    private static final int MISSES_BEFORE_PROBE = 3;
+
+    private final PermitContext context;
+    private final RequestSender sender;
+    private final LockName name;
+    private final LockOptions options;
+    private final Recipient recipient;
+    private final LongSupplier remainingNanos;
+    private final BitSet untried = new BitSet();
+    private final BitSet probed = new BitSet();
+    private final BitSet taken = new BitSet();
+    private final TimeoutReason timeoutReason = new TimeoutReason(); // guarded by this
+    private volatile Slot next;
+    private volatile boolean asking;
+    private Optional<PendingAttempt> pending = Optional.empty();
+    private Contended contended = Contended.TAKEN;
+    private Optional<AttemptResult> failure = Optional.empty();
+    private Duration timeLimit = Duration.ZERO;
+    private long sentNanos;
+
+    /** @param remainingNanos the time until the deadline; the first request is sent even if none is left */
+    public SlotSearch(
+            PermitContext context,
+            RequestSender sender,
+            LockName name,
+            LockOptions options,
+            Recipient recipient,
+            LongSupplier remainingNanos) {
+        this.context = context;
+        this.sender = sender;
+        this.name = name;
+        this.options = options;
+        this.recipient = recipient;
+        this.remainingNanos = remainingNanos;
+        this.untried.set(1, options.permits() + 1);
+        this.next = randomUntriedSlot();
+    }
+
+    /** Runs the whole search with a sender that blocks. */
+    public AttemptResult run() throws InterruptedException {
+        Optional<AttemptResult> result = advance();
+        while (result.isEmpty()) {
+            result = advance();
+        }
+        return result.get();
+    }
+
+    /** Sends the next request unless one is pending, and takes its answer if that has arrived. Returns empty until the search is over. */
+    public Optional<AttemptResult> advance() throws InterruptedException {
+        if (pending.isEmpty()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException("interrupted before the request for lock '" + name + "'");
+            }
+            if (!hasNext()) {
+                return Optional.of(exhausted());
+            }
+            pending = Optional.of(sendRequest());
+        }
+        PendingAttempt attempt = pending.get();
+        if (!attempt.answer().isDone()) {
+            return Optional.empty();
+        }
+        pending = Optional.empty();
+        AttemptResult result = attempt.result();
+        if (result instanceof Contended) {
+            asking = false;
+            return hasNext() ? Optional.empty() : Optional.of(exhausted());
+        }
+        return Optional.of(result instanceof AttemptResult.Failed failed ? failed(failed) : result);
+    }
+
+    public Optional<CompletableFuture<?>> pendingAnswer() {
+        return pending.map(PendingAttempt::answer);
+    }
+
+    public Slot nextSlot() {
+        return next;
+    }
+
+    /** Returns whether an acquire request is in flight, or has been granted. Thread-safe. */
+    boolean isAsking() {
+        return asking;
+    }
+
+    /** Returns what the search knows about a permit: that it is taken, or that a failure kept the search from asking for it. */
+    Optional<AttemptResult> resultOf(Slot slot) {
+        return taken.get(slot.permit())
+                ? Optional.of(new Contended(Optional.empty(), context.slots().obstacle(slot)))
+                : failure;
+    }
+
+    /** Thread-safe. */
+    public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
+        return timeoutReason.exception(waiter, waited);
+    }
+
+    /** Selects the slot of the next request, if there is one and time for it. */
+    private boolean hasNext() {
+        while (!untried.get(next.permit()) || isOwnPermit(next)) {
+            untried.clear(next.permit());
+            if (untried.isEmpty()) {
+                return false;
+            }
+            next = randomUntriedSlot();
+        }
+        return taken.isEmpty() || remainingNanos.getAsLong() > 0;
+    }
+
+    private Slot randomUntriedSlot() {
+        int permit = untried.nextSetBit(0);
+        for (int skip = options.hasPermits() ? context.clock().random().nextInt(untried.cardinality()) : 0;
+                skip > 0;
+                skip--) {
+            permit = untried.nextSetBit(permit + 1);
+        }
+        return Slot.of(name, permit).withMode(options.mode());
+    }
+
+    private boolean isOwnPermit(Slot slot) {
+        return options.hasPermits() && context.waitQueues().isHeldByThisManager(slot.storedName());
+    }
+
+    private PendingAttempt sendRequest() {
+        context.slots().requireOpen();
+        sentNanos = context.clock().nanoTime();
+        timeLimit = Duration.ofNanos(Math.max(
+                1, Math.min(remainingNanos.getAsLong(), context.answerWithin().toNanos())));
+        List<Slot> toProbe =
+                taken.cardinality() < MISSES_BEFORE_PROBE || probed.get(next.permit()) ? List.of() : slotsToProbe();
+        return toProbe.size() < 2 ? ask(next) : probe(toProbe);
+    }
+
+    private PendingAttempt ask(Slot slot) {
+        asking = true;
+        PendingAttempt attempt = context.slots().ask(sender, slot, options, timeLimit, recipient);
+        return new PendingAttempt(attempt.answer(), () -> {
+            AttemptResult result = attempt.result();
+            if (result instanceof Contended answer) {
+                missed(slot, answer);
+            }
+            return result;
+        });
+    }
+
+    /** The slots on the server of the next one, so that the probe waits for no other server. */
+    private List<Slot> slotsToProbe() {
+        Store store = sender.store();
+        if (store.batchRenewal(options.mode()).isEmpty()) {
+            return List.of();
+        }
+        String server = store.serverOf(next.storedName());
+        return untried.stream()
+                .mapToObj(permit -> Slot.of(name, permit))
+                .filter(slot ->
+                        !isOwnPermit(slot) && store.serverOf(slot.storedName()).equals(server))
+                .toList();
+    }
+
+    /** Renews the slots with a new owner token, which changes nothing (REN-2, REN-3) and shows whether they have an owner. */
+    private PendingAttempt probe(List<Slot> slots) {
+        slots.forEach(slot -> probed.set(slot.permit()));
+        OwnerToken newOwner = OwnerToken.random();
+        List<LockRequest> requests = slots.stream()
+                .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), timeLimit))
+                .toList();
+        BatchRenewal batchRenewal = sender.store().batchRenewal(options.mode()).orElseThrow();
+        CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> batchRenewal.renewAll(requests));
+        return new PendingAttempt(answer, () -> {
+            try {
+                skipOwned(slots, Futures.resultOf(answer));
+                return contended;
+            } catch (RuntimeException e) {
+                return new AttemptResult.Failed(probeFailure(e));
+            }
+        });
+    }
+
+    private void skipOwned(List<Slot> slots, List<RenewResult> results) {
+        for (int i = 0; i < slots.size(); i++) {
+            if (results.get(i) instanceof RenewResult.Answered answered
+                    && answered.ownership() == Ownership.OTHER_OWNER) {
+                missed(
+                        slots.get(i),
+                        new Contended(Optional.empty(), context.slots().obstacle(slots.get(i))));
+            }
+        }
+    }
+
+    private LockBackendException probeFailure(RuntimeException e) throws InterruptedException {
+        if (Thread.interrupted()) {
+            InterruptedException interrupted =
+                    new InterruptedException("interrupted during the request for lock '" + name + "'");
+            interrupted.addSuppressed(e);
+            throw interrupted;
+        }
+        return e instanceof LockBackendException known
+                ? known
+                : new LockBackendException(
+                        Outcome.NOT_APPLIED, "the backend failed during the request for lock '" + name + "'", e);
+    }
+
+    private synchronized void missed(Slot slot, Contended answer) {
+        untried.clear(slot.permit());
+        taken.set(slot.permit());
+        contended = contended.and(answer);
+        timeoutReason.contended(contended);
+    }
+
+    private AttemptResult exhausted() {
+        synchronized (this) {
+            timeoutReason.contended(contended);
+        }
+        context.eventPublisher().contended(name, contended.freeIn());
+        return contended;
+    }
+
+    private synchronized AttemptResult failed(AttemptResult.Failed failed) {
+        if (TimeoutReason.wasCutShort(
+                timeLimit, context.answerWithin(), context.clock().nanoTime() - sentNanos)) {
+            timeoutReason.failedCutShort(failed.failure());
+        } else {
+            timeoutReason.failed(failed.failure());
+        }
+        failure = Optional.of(failed);
+        asking = false;
+        return failed;
+    }
+}
