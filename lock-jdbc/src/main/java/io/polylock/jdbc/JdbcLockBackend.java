@@ -19,6 +19,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
@@ -161,6 +162,9 @@ public final class JdbcLockBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        if (type == ReadLeases.class) {
+            return Optional.of(type.cast(ReadLeases.of(this, backend::holdBackReaders)));
+        }
         return type == AsyncRequests.class ? Optional.of(type.cast(new Async())) : backend.feature(type);
     }
 

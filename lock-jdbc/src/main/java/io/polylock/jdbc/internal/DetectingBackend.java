@@ -22,8 +22,9 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -50,7 +51,7 @@ public final class DetectingBackend implements TableBackend {
     private final OperationExecutor executor;
     private final StatementQueue<Product> detection;
     private final String description;
-    private final List<BackendFeature> features = new ArrayList<>(List.of(new Features(), new Readers()));
+    private final List<BackendFeature> features = new ArrayList<>(List.of(new Features()));
     private volatile Optional<TableBackend> detected = Optional.empty();
 
     // guarded by this
@@ -96,6 +97,14 @@ public final class DetectingBackend implements TableBackend {
     @Override
     public CompletionStage<Ownership> releaseAsync(LockRequest request) {
         return submit(request, TableBackend::releaseAsync);
+    }
+
+    @Override
+    public void holdBackReaders(LockRequest request) {
+        call(request.answerWithin(), (backend, left) -> {
+            backend.holdBackReaders(request.withAnswerWithin(left));
+            return backend;
+        });
     }
 
     @Override
@@ -158,8 +167,7 @@ public final class DetectingBackend implements TableBackend {
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
         Product product = dialect.productOf(connection);
         Decision<Product> decision = new Decision.Answer<>(product, other -> Optional.of(product));
-        return requests.stream()
-                .collect(Collectors.toMap(request -> request.name().value(), request -> decision));
+        return requests.stream().collect(Collectors.toMap(Decision::subject, request -> decision));
     }
 
     private static Duration left(Deadline deadline) {
@@ -174,39 +182,6 @@ public final class DetectingBackend implements TableBackend {
             detected = Optional.of(backends.apply(product));
         }
         return detected.get();
-    }
-
-    private final class Readers implements ReadLeases {
-
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            return forward(request, ReadLeases::tryAcquireRead);
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            return forward(request, ReadLeases::renewRead);
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            return forward(request, ReadLeases::releaseRead);
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            forward(request, (feature, limited) -> {
-                feature.holdBackReaders(limited);
-                return true;
-            });
-        }
-
-        private <T> T forward(LockRequest request, BiFunction<ReadLeases, LockRequest, T> operation) {
-            return call(
-                    ReadLeases.class,
-                    request.answerWithin(),
-                    (feature, left) -> operation.apply(feature, request.withAnswerWithin(left)));
-        }
     }
 
     private final class Signals implements ReleaseSignals {

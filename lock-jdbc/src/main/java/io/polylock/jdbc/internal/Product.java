@@ -3,13 +3,15 @@ package io.polylock.jdbc.internal;
 
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.UrlSyntax;
-import io.polylock.jdbc.internal.mysql.MySqlBackend;
+import io.polylock.jdbc.internal.mysql.MySqlDatabase;
 import io.polylock.jdbc.internal.mysql.MySqlSession;
 import io.polylock.jdbc.internal.mysql.MySqlUrl;
-import io.polylock.jdbc.internal.postgresql.PostgresBackend;
+import io.polylock.jdbc.internal.postgresql.PostgresDatabase;
 import io.polylock.jdbc.internal.postgresql.PostgresSession;
 import io.polylock.jdbc.internal.postgresql.PostgresUrl;
+import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
+import io.polylock.jdbc.internal.table.SqlBackend;
 import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.BackendUrl;
@@ -66,9 +68,10 @@ public enum Product {
      * @param server the description of the server in messages
      */
     public TableBackend backend(ConnectionSource connections, TableSettings settings, String server) {
-        return this == POSTGRESQL
-                ? new PostgresBackend(connections, settings, server)
-                : new MySqlBackend(connections, settings, server);
+        DatabaseParts parts = this == POSTGRESQL
+                ? PostgresDatabase.parts(connections, settings.table(), server)
+                : MySqlDatabase.parts(connections, settings, server);
+        return new SqlBackend(parts, connections, settings.retention());
     }
 
     /** The name in messages. */

@@ -32,6 +32,12 @@ public sealed interface Decision<R> {
      */
     record InDoubt<R>(Predicate<R> isConclusive) implements Decision<R> {}
 
+    /** What a request changes in a shared statement: the row of a lock, or the entry of one reader in it. */
+    static String subject(LockRequest request) {
+        String name = request.name().value();
+        return request.isRead() ? request.owner().value() + " " + name : name;
+    }
+
     static <R> Decision<R> of(R result) {
         return new Answer<>(result, other -> Optional.empty());
     }

@@ -2,6 +2,7 @@
 package io.polylock.jdbc.internal.connection;
 
 import io.polylock.LockBackendException;
+import io.polylock.spi.ReadLeases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -38,6 +39,16 @@ public interface Dialect {
     /** Reads the statements on the lock table that other sessions of this user are running. */
     default List<RunningStatement> runningStatements(Connection connection) throws SQLException {
         return List.of();
+    }
+
+    /** Whether a statement has failed because it waited for a row or the table. */
+    default boolean hasWaitedForRow(SQLException failure) {
+        return false;
+    }
+
+    /** The largest number of requests in a shared statement. Its readers must fit into one group. */
+    default int mostSharedRequests() {
+        return ReadLeases.MAX_READERS;
     }
 
     /** Runs an operation, and repeats it if the server has rolled it back and another attempt can help. */

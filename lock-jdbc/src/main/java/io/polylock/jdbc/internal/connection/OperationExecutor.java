@@ -24,7 +24,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -69,6 +68,7 @@ public final class OperationExecutor implements AutoCloseable {
     private final AbandonedStatements abandoned;
     private final int concurrent;
     private final RequestQueue.Shared queues;
+    private final RowMarks marks = new RowMarks();
     private final ExecutorService workers;
     private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-jdbc-timer");
     private final ThreadPoolExecutor background;
@@ -102,26 +102,27 @@ public final class OperationExecutor implements AutoCloseable {
 
     public <R> StatementQueue<R> acquireQueue(StatementQueue.SharedStatement<R> statement) {
         return new StatementQueue<>(
-                AcquireLimiter.unreserved(concurrent), queues, errors, this::runOnUnreservedConnection, statement);
+                AcquireLimiter.unreserved(concurrent),
+                queues,
+                marks,
+                dialect,
+                this::runOnUnreservedConnection,
+                statement);
     }
 
     public <R> StatementQueue<R> releaseQueue(StatementQueue.SharedStatement<R> statement) {
-        return new StatementQueue<>(concurrent, queues, errors, this::runRelease, statement);
+        return new StatementQueue<>(concurrent, queues, marks, dialect, this::runRelease, statement);
     }
 
-    /** Queues for requests that acquire a lock and share no statement. */
-    public RowQueues acquireRowQueues(Predicate<SQLException> hasWaitedForRow) {
-        return new RowQueues(
-                AcquireLimiter.unreserved(concurrent),
-                errors,
-                this::noPermitInTime,
-                this::runOnUnreservedConnection,
-                hasWaitedForRow);
+    /** Turns for requests that share no statement, and leave some connections to renewals and releases. */
+    public <R> RowTurns<R> unreservedTurns() {
+        return new RowTurns<>(
+                AcquireLimiter.unreserved(concurrent), queues, marks, dialect, this::runOnUnreservedConnection);
     }
 
-    /** Queues for renewals and releases that share no statement. */
-    public RowQueues releaseRowQueues(Predicate<SQLException> hasWaitedForRow) {
-        return new RowQueues(concurrent, errors, this::noPermitInTime, this::run, hasWaitedForRow);
+    /** Turns for renewals, which wait for no other kind of request. */
+    public <R> RowTurns<R> renewalTurns() {
+        return new RowTurns<>(concurrent, queues, marks, dialect, this::run);
     }
 
     /**

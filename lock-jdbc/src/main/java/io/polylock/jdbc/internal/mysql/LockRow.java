@@ -7,6 +7,8 @@ import io.polylock.jdbc.internal.table.GroupFormat;
 import io.polylock.jdbc.internal.table.Tokens;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Holder;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.ReadLeases;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -36,7 +38,12 @@ record LockRow(
     enum Columns {
         /** The columns that each table has. */
         OF_LEASE,
-        WITH_READERS
+        WITH_READERS;
+
+        /** The columns that tell whether the owner of a request holds its lock. */
+        static Columns of(LockRequest request) {
+            return request.isRead() ? WITH_READERS : OF_LEASE;
+        }
     }
 
     /** Each request of a reader adds at least a microsecond to {@code expires}, which is not worth a statement. */
@@ -79,6 +86,23 @@ record LockRow(
         return expires > now;
     }
 
+    /** Whether the owner of a request holds the lock in its mode. */
+    boolean isHeldBy(LockRequest request) {
+        return request.isRead()
+                ? endOf(request).isPresent()
+                : isHeld() && owner.equals(request.owner().value());
+    }
+
+    /** The end of a reader. Empty if it is no member. */
+    Optional<Long> endOf(LockRequest reader) {
+        int entry = isHeldByReaders() ? readers.indexOf(reader.owner().value()) : -1;
+        return entry < 0
+                ? Optional.empty()
+                : GroupFormat.members(readers.substring(entry, entry + GroupFormat.ENTRY_LENGTH - 1), now).stream()
+                        .findFirst()
+                        .map(GroupFormat.Member::end);
+    }
+
     /** Whether the last grant was to readers. */
     boolean isGroup() {
         return GroupFormat.isGroup(owner);
@@ -86,11 +110,6 @@ record LockRow(
 
     boolean isHeldByReaders() {
         return isHeld() && isGroup();
-    }
-
-    /** Positive while new readers are held back. */
-    long heldBackMicros() {
-        return GroupFormat.mark(owner).orElse(0) - now;
     }
 
     List<GroupFormat.Member> members() {
@@ -107,6 +126,17 @@ record LockRow(
         return isHeldByReaders()
                 && (members().size() * GroupFormat.ENTRY_LENGTH < readers.length()
                         || expires - endOfLastMember() > TOLERATED_MICROS);
+    }
+
+    /** The answer to a new reader. Empty if the row admits it. */
+    Optional<Acquisition> refusalOfReader() {
+        long micros = isGroup() ? GroupFormat.mark(owner).orElse(0) - now : remainingMicros();
+        if (micros > 0) {
+            return Optional.of(new Acquisition.Contended(remaining(micros)));
+        }
+        return members().size() >= ReadLeases.MAX_READERS
+                ? Optional.of(new Acquisition.Contended(Optional.of(ReadLeases.RETRY_WHEN_FULL)))
+                : Optional.empty();
     }
 
     /** The answer to an exclusive request of another owner. */

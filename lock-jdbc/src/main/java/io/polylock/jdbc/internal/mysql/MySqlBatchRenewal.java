@@ -26,7 +26,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Renews several leases in one statement. If that fails, a row may be locked, so it is repeated for the rows that are not. Another
+ * Renews several leases of one mode in one statement. If that fails, a row may be locked, so it is repeated for the rows that are not. Another
  * statement finds out which leases were not renewed. Thread-safe.
  */
 record MySqlBatchRenewal(
@@ -38,9 +38,6 @@ record MySqlBatchRenewal(
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
-        if (requests.isEmpty()) {
-            return List.of();
-        }
         Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
         try {
             int count = executor.run(deadline, (connection, end) -> renew(connection, requests, rowWaitEnd(end), end));
@@ -104,6 +101,10 @@ record MySqlBatchRenewal(
                         request -> request.owner().value() + request.name(),
                         request -> request,
                         BinaryOperator.maxBy(Comparator.comparing(LockRequest::ttl))));
+        if (requests.get(0).isRead()) {
+            BoundSql sql = table.readStatements(connection, deadline).renewAll(leases.values());
+            return timed.update(connection, sql, onServer, deadline).count() / ReadStatements.COUNT_OF_A_CHANGE;
+        }
         BoundSql sql = table.statements(connection, deadline).renewAll(leases.values());
         return timed.update(connection, sql, onServer, deadline).count();
     }
@@ -117,14 +118,15 @@ record MySqlBatchRenewal(
             List<LockRequest> requests, Function<LockRequest, RenewResult> ifHeld, Deadline deadline) {
         Map<String, LockRow> rows;
         try {
-            rows = executor.run(deadline, (connection, end) -> table.rows(connection, names(requests), end));
+            LockRow.Columns columns = LockRow.Columns.of(requests.get(0));
+            rows = executor.run(deadline, (connection, end) -> table.rows(connection, names(requests), columns, end));
         } catch (LockBackendException e) {
             return Renewals.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));
         }
         return requests.stream()
                 .map(request -> Optional.ofNullable(rows.get(request.name().value()))
                         .filter(LockRow::isHeld)
-                        .map(row -> row.owner().equals(request.owner().value())
+                        .map(row -> row.isHeldBy(request)
                                 ? ifHeld.apply(request)
                                 : new RenewResult.Answered(Ownership.OTHER_OWNER))
                         .orElse(new RenewResult.Answered(Ownership.ABSENT)))

@@ -61,6 +61,16 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
     }
 
     @Override
+    public boolean hasWaitedForRow(SQLException failure) {
+        return MySqlErrors.hasWaitedForRow(failure);
+    }
+
+    @Override
+    public int mostSharedRequests() {
+        return SharedWrites.MOST_ROWS;
+    }
+
+    @Override
     public <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException {
         for (int attempt = 1; ; attempt++) {
             try {

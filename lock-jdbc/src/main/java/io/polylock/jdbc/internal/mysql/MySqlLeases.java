@@ -2,6 +2,9 @@
 package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
+import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
@@ -10,6 +13,8 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -17,20 +22,19 @@ import java.util.OptionalLong;
  * Acquires, renews, hands over and releases leases, each in one statement. The answer is the key of the reply and never the count of rows,
  * which depends on an option of the driver. If a statement has changed nothing and has no key, a read tells why. Thread-safe.
  */
-record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) {
+record MySqlLeases(
+        MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals, SharedWrites shared)
+        implements Leases.OfWriters {
 
     /** A token is at least the time in microseconds. A smaller key is that of an AUTO_INCREMENT column that was added after the check. */
     static final long LEAST_TOKEN = 1L << 40;
 
     private static final Acquisition FREE = contendedFor(0);
 
-    /** The result of a renewal or a release, and whether another client waits for the lock. */
-    record Result(Ownership ownership, Interest ofOthers) {}
-
-    Acquisition acquire(Connection connection, LockRequest request, Interest interest, Deadline deadline)
-            throws SQLException {
-        Optional<Acquisition> answer =
-                grant(connection, table.statements(connection, deadline).acquire(request, interest), request, deadline);
+    @Override
+    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        BoundSql sql = table.statements(connection, deadline).acquire(request, signals.interestIn(request.name()));
+        Optional<Acquisition> answer = grant(connection, sql, request, deadline);
         return answer.isPresent()
                 ? answer.get()
                 : table.lease(connection, request.name(), deadline)
@@ -38,10 +42,12 @@ record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) 
                         .orElse(FREE);
     }
 
-    Acquisition handOver(Connection connection, OwnerToken giver, LockRequest heir, Deadline deadline)
+    @Override
+    public Acquisition handOver(Connection connection, OwnerToken giver, LockRequest heir, Deadline deadline)
             throws SQLException {
         Optional<Acquisition> answer =
                 grant(connection, table.statements(connection, deadline).handOver(giver, heir), heir, deadline);
+        answer.ifPresent(signals.acquiring(heir));
         return answer.isPresent()
                 ? answer.get()
                 : table.lease(connection, heir.name(), deadline)
@@ -49,13 +55,28 @@ record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) 
                         .orElse(FREE);
     }
 
-    Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        return change(connection, table.statements(connection, deadline).renew(request), request, deadline)
-                .ownership();
+    @Override
+    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        long key = key(connection, table.statements(connection, deadline).renew(request), deadline);
+        return result(connection, key, request, deadline).ownership();
     }
 
-    Result release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        return change(connection, table.statements(connection, deadline).release(request), request, deadline);
+    @Override
+    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        long key = key(connection, table.statements(connection, deadline).release(request), deadline);
+        return result(connection, key, request, deadline);
+    }
+
+    @Override
+    public Map<String, Decision<Acquisition>> acquireAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+        return shared.acquireAll(connection, requests, deadline);
+    }
+
+    @Override
+    public Map<String, Decision<ReleaseResult>> releaseAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+        return shared.releaseAll(connection, requests, deadline);
     }
 
     /** Runs a statement that acquires a lock. Empty if it has changed nothing and has no key. */
@@ -89,18 +110,18 @@ record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors) 
         return new Acquisition.Contended(LockRow.remaining(micros));
     }
 
-    private Result change(Connection connection, BoundSql sql, LockRequest request, Deadline deadline)
-            throws SQLException {
-        long key = key(connection, sql, deadline);
+    /** Converts the key of a renewal or a release. */
+    ReleaseResult result(Connection connection, long key, LockRequest request, Deadline deadline) throws SQLException {
         if (key == 0) {
             boolean isTaken = table.lease(connection, request.name(), deadline)
-                    .filter(row -> !row.owner().equals(request.owner().value()))
+                    .filter(row -> request.isRead() || !row.isHeldBy(request))
                     .isPresent();
-            return new Result(isTaken ? Ownership.OTHER_OWNER : Ownership.ABSENT, Interest.NONE);
+            return isTaken ? ReleaseResult.OTHER_OWNER : ReleaseResult.ABSENT;
         }
-        return new Result(
-                key == MySqlStatements.OTHER_OWNER ? Ownership.OTHER_OWNER : Ownership.HELD,
-                key == MySqlStatements.HELD_WITH_WAITERS ? Interest.WAITS : Interest.NONE);
+        if (key == MySqlStatements.OTHER_OWNER) {
+            return ReleaseResult.OTHER_OWNER;
+        }
+        return key == MySqlStatements.HELD_WITH_WAITERS ? ReleaseResult.OTHERS_WAIT : ReleaseResult.NOBODY_WAITS;
     }
 
     /** Returns 0 if the statement has changed nothing and has no key. */

@@ -122,13 +122,14 @@ final class MySqlTable {
 
     /** Reads the rows of some locks, by name. */
     Map<String, LockRow> rows(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
-        return timed
-                .query(
-                        connection,
-                        statements(connection, deadline).rows(names, LockRow.Columns.OF_LEASE),
-                        deadline,
-                        LockRow::read)
-                .stream()
+        return rows(connection, names, LockRow.Columns.OF_LEASE, deadline);
+    }
+
+    Map<String, LockRow> rows(
+            Connection connection, Collection<String> names, LockRow.Columns columns, Deadline deadline)
+            throws SQLException {
+        BoundSql query = statements(connection, deadline).rows(names, columns);
+        return timed.query(connection, query, deadline, LockRow::read).stream()
                 .collect(Collectors.toMap(LockRow::name, row -> row));
     }
 
@@ -149,6 +150,11 @@ final class MySqlTable {
     Set<String> unlocked(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
         BoundSql query = statements(connection, deadline).unlockedRows(names);
         return Set.copyOf(timed.query(connection, query, deadline, row -> LockRow.text(row, 1)));
+    }
+
+    /** By the last check. */
+    boolean hasColumnForReaders() {
+        return checked.filter(found -> found.changeForReaders().isEmpty()).isPresent();
     }
 
     boolean isOnGalera() {

@@ -9,10 +9,13 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.ReleaseResult;
+import io.polylock.jdbc.internal.table.TableSignals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
-import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
@@ -27,6 +30,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *       client has polled, so that the clients take turns. {@link PollPace} favours the one that has waited longest.
  * </ol>
  */
-final class PolledSignals implements ReleaseSignals, AutoCloseable {
+final class PolledSignals implements TableSignals {
 
     private static final Duration POLL_TIME_LIMIT = Duration.ofSeconds(2);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(200);
@@ -99,22 +103,34 @@ final class PolledSignals implements ReleaseSignals, AutoCloseable {
         return subscriptions.mark(lock.value()).isPresent() ? Interest.WAITS : Interest.NONE;
     }
 
-    /** Records a grant to this client, which needs no signal. */
-    void answered(LockName lock, Acquisition answer) {
-        if (answer instanceof Acquisition.Granted granted) {
+    /** Records an exclusive grant to this client, which needs no signal. The poll notices the start of a group. */
+    @Override
+    public Consumer<Acquisition> acquiring(LockRequest request) {
+        return answer -> answered(request, answer);
+    }
+
+    private void answered(LockRequest request, Acquisition answer) {
+        LockName lock = request.name();
+        if (!request.isRead() && answer instanceof Acquisition.Granted granted) {
             pace.acquired(lock.value());
             seen.replace(lock.value(), new LeaseState(granted.fencingToken().orElseThrow(), true));
         }
     }
 
-    /** To be called after this client has released a lock. */
-    void released(LockName lock, Interest ofOthers) {
+    /** The poll notices the end of a group. */
+    @Override
+    public void released(LockRequest request, ReleaseResult result) {
+        if (request.isRead() || result.ownership() != Ownership.HELD) {
+            return;
+        }
+        LockName lock = request.name();
         Duration untilAllHavePolled = interval.plus(interval.dividedBy(2));
-        contendedReleases.set(lock, Optional.of(untilAllHavePolled).filter(time -> ofOthers == Interest.WAITS));
+        contendedReleases.set(
+                lock, Optional.of(untilAllHavePolled).filter(time -> result == ReleaseResult.OTHERS_WAIT));
         if (interestIn(lock) == Interest.NONE) {
             return;
         }
-        if (ofOthers == Interest.WAITS) {
+        if (result == ReleaseResult.OTHERS_WAIT) {
             leftToOthers.put(lock.value(), Deadline.in(untilAllHavePolled));
         } else {
             signalInBackground(lock.value());

@@ -5,7 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.connection.BorrowedConnection;
 import io.polylock.jdbc.internal.connection.Decision;
-import io.polylock.jdbc.internal.connection.StatementQueue;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
@@ -26,7 +26,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Acquires or releases several locks in one statement. Its key tells the results, except that a read follows if a lock was held.
+ * Acquires or releases several leases of one mode in one statement. Its key tells the results, except that a read follows if a lock was
+ * held or readers acquire.
  * Thread-safe.
  *
  * <p>A locked row must leave the other requests the time to run alone, so the statement gets half of their remaining time. MariaDB then rolls
@@ -36,7 +37,7 @@ record SharedWrites(
         MySqlTable table, TimedStatements timed, Function<LockName, Interest> interest, Duration retention) {
 
     /** The key of a release has two bits for each row. */
-    private static final int MOST_ROWS = 30;
+    static final int MOST_ROWS = 30;
 
     /** Few sizes, because a connection keeps few prepared statements. */
     private static final List<Integer> ROWS = List.of(2, 8, MOST_ROWS);
@@ -48,63 +49,106 @@ record SharedWrites(
     private static final Decision<Acquisition> MAY_BE_GRANTED = new Decision.InDoubt<>(answer -> true);
 
     /** A repeated release that finds no lease cannot tell which request has ended it. */
-    private static final Decision<MySqlLeases.Result> MAY_BE_RELEASED =
+    private static final Decision<ReleaseResult> MAY_BE_RELEASED =
             new Decision.InDoubt<>(result -> result.ownership() == Ownership.HELD);
 
-    StatementQueue.SharedStatement<Acquisition> acquire() {
-        return new Write<>(this::acquireAll, MAY_BE_GRANTED);
+    /** Writes the sorted requests, and converts the reply. */
+    private interface Write<R> {
+        Map<String, Decision<R>> run(List<LockRequest> sorted) throws SQLException;
     }
 
-    StatementQueue.SharedStatement<MySqlLeases.Result> release() {
-        return new Write<>(this::releaseAll, MAY_BE_RELEASED);
+    Map<String, Decision<Acquisition>> acquireAll(Connection connection, List<LockRequest> requests, Deadline deadline)
+            throws SQLException {
+        return attempt(requests, MAY_BE_GRANTED, sorted -> {
+            boolean isRead = sorted.get(0).isRead();
+            BoundSql sql = isRead
+                    ? table.readStatements(connection, deadline).acquireAll(sorted, interest)
+                    : table.statements(connection, deadline).acquireAll(sorted, rows(sorted), interest);
+            long key = timed.update(connection, sql, onServer(sorted, deadline), deadline)
+                    .key();
+            return !isRead && isToken(key)
+                    ? bySubject(sorted, request -> Decision.granted(request, key))
+                    : readResults(connection, sorted, key & ~MySqlStatements.CONTENDED, deadline);
+        });
     }
 
-    private Map<String, Decision<Acquisition>> acquireAll(
+    /** A result is {@link ReleaseResult#OTHERS_WAIT} for a reader if its group keeps other entries. */
+    Map<String, Decision<ReleaseResult>> releaseAll(
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        BoundSql sql = table.statements(connection, deadline).acquireAll(requests, rows(requests), interest);
-        long key = timed.update(connection, sql, onServer(requests, deadline), deadline)
-                .key();
-        if (key >= MySqlLeases.LEAST_TOKEN && key < Fencing.TOKEN_LIMIT) {
-            return byName(requests, request -> Decision.granted(request, key));
+        return attempt(requests, MAY_BE_RELEASED, sorted -> {
+            boolean isRead = sorted.get(0).isRead();
+            BoundSql sql = isRead
+                    ? table.readStatements(connection, deadline).releaseAll(sorted, rows(sorted))
+                    : table.statements(connection, deadline).releaseAll(sorted, rows(sorted));
+            TimedStatements.Reply reply = timed.update(connection, sql, onServer(sorted, deadline), deadline);
+            Map<String, Decision<ReleaseResult>> released = new HashMap<>();
+            for (int i = 0; i < sorted.size(); i++) {
+                long bits = (reply.key() >> (2 * i)) & 3;
+                if (bits != 0) {
+                    released.put(
+                            Decision.subject(sorted.get(i)),
+                            Decision.of(
+                                    bits == MySqlStatements.HELD_WITH_WAITERS
+                                            ? ReleaseResult.OTHERS_WAIT
+                                            : ReleaseResult.NOBODY_WAITS));
+                }
+            }
+            // a trigger or a proxy may have changed the key
+            boolean isIntact = isRead
+                    ? reply.count() == 0 || reply.key() >> (2 * MOST_ROWS) == 1
+                    : released.size() == reply.count();
+            return isIntact ? released : bySubject(sorted, request -> MAY_BE_RELEASED);
+        });
+    }
+
+    /** Lets the requests run alone after an error that one row may have caused. */
+    private static <R> Map<String, Decision<R>> attempt(
+            List<LockRequest> requests, Decision<R> ifCancelled, Write<R> write) throws SQLException {
+        try {
+            return write.run(requests.stream().sorted(MySqlStatements.ROW_ORDER).toList());
+        } catch (SQLException e) {
+            if (MySqlErrors.isCancellation(e)) {
+                return bySubject(requests, request -> ifCancelled);
+            }
+            if (MySqlErrors.isConflict(e) || MySqlErrors.isTokenLimit(e)) {
+                return Map.of();
+            }
+            throw e;
         }
+    }
+
+    /** @param start the time of the statement that has acquired the locks */
+    private Map<String, Decision<Acquisition>> readResults(
+            Connection connection, List<LockRequest> requests, long start, Deadline deadline) {
         List<String> names =
                 new ArrayList<>(requests.stream().map(SharedWrites::name).toList());
         names.addAll(Collections.nCopies(rows(requests) - names.size(), names.get(0)));
         try {
-            Map<String, LockRow> rows = table.rows(connection, names, deadline);
-            return byName(requests, request -> Optional.ofNullable(rows.get(name(request)))
-                    .filter(LockRow::isHeld)
-                    .map(row -> decide(request, row, key - MySqlStatements.CONTENDED))
+            Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)), deadline);
+            return bySubject(requests, request -> Optional.ofNullable(rows.get(name(request)))
+                    .flatMap(row -> decide(request, row, start))
                     .orElseGet(Decision.Undecided::new));
         } catch (SQLException | LockBackendException e) {
             SafeLog.log(Level.DEBUG, "the results of a shared statement were not read", e);
             BorrowedConnection.abort(connection); // the answer may still arrive
-            return byName(requests, request -> MAY_BE_GRANTED);
+            return bySubject(requests, request -> MAY_BE_GRANTED);
         }
     }
 
-    /** Only a lease with the token of this statement is known to be committed, and to have the TTL of the request. */
-    private static Decision<Acquisition> decide(LockRequest request, LockRow lease, long tokenOfStatement) {
-        if (!lease.owner().equals(request.owner().value())) {
-            return Decision.heldBy(lease.owner(), lease.contended());
+    /** Only a lease with the time of this statement is known to be committed, and to have the TTL of the request. */
+    private static Optional<Decision<Acquisition>> decide(LockRequest request, LockRow row, long start) {
+        if (!row.isHeldBy(request)) {
+            return request.isRead()
+                    ? row.refusalOfReader().map(Decision::of)
+                    : Optional.of(Decision.heldBy(row.owner(), row.contended())).filter(refusal -> row.isHeld());
         }
-        return lease.token() == tokenOfStatement ? Decision.granted(request, lease.token()) : MAY_BE_GRANTED;
+        long leaseStart = request.isRead() ? row.endOf(request).orElseThrow() - request.ttlMicros() : row.token();
+        return Optional.of(
+                leaseStart == start && isToken(row.token()) ? Decision.granted(request, row.token()) : MAY_BE_GRANTED);
     }
 
-    private Map<String, Decision<MySqlLeases.Result>> releaseAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        BoundSql sql = table.statements(connection, deadline).releaseAll(requests, rows(requests));
-        TimedStatements.Reply reply = timed.update(connection, sql, onServer(requests, deadline), deadline);
-        Map<String, Decision<MySqlLeases.Result>> released = new HashMap<>();
-        for (int i = 0; i < requests.size(); i++) {
-            long bits = (reply.key() >> (2 * i)) & 3;
-            if (bits != 0) {
-                Interest ofOthers = bits == MySqlStatements.HELD_WITH_WAITERS ? Interest.WAITS : Interest.NONE;
-                released.put(name(requests.get(i)), Decision.of(new MySqlLeases.Result(Ownership.HELD, ofOthers)));
-            }
-        }
-        // a trigger or a proxy may have changed the key
-        return released.size() == reply.count() ? released : byName(requests, request -> MAY_BE_RELEASED);
+    private static boolean isToken(long key) {
+        return key >= MySqlLeases.LEAST_TOKEN && key < Fencing.TOKEN_LIMIT;
     }
 
     private static int rows(List<LockRequest> requests) {
@@ -112,53 +156,19 @@ record SharedWrites(
     }
 
     /** The tokens are from the start of the statement, so it must end before a row that another client adds meanwhile can be deleted. */
-    private Deadline onServer(List<LockRequest> requests, Deadline deadline) {
+    Deadline onServer(List<LockRequest> requests, Deadline deadline) {
         Duration shortest =
                 Collections.min(requests.stream().map(LockRequest::answerWithin).toList());
         return deadline.within(Collections.max(List.of(LEAST_WAIT, shortest.dividedBy(2))))
                 .within(retention.minus(LEAST_WAIT));
     }
 
-    private static <R> Map<String, Decision<R>> byName(
+    private static <R> Map<String, Decision<R>> bySubject(
             List<LockRequest> requests, Function<LockRequest, Decision<R>> decision) {
-        return requests.stream().collect(Collectors.toMap(SharedWrites::name, decision));
+        return requests.stream().collect(Collectors.toMap(Decision::subject, decision));
     }
 
     private static String name(LockRequest request) {
         return request.name().value();
-    }
-
-    /** Sorts the requests, and lets them run alone after an error that one row may have caused. */
-    private record Write<R>(StatementQueue.SharedStatement<R> statement, Decision<R> ifCancelled)
-            implements StatementQueue.SharedStatement<R> {
-
-        @Override
-        public Map<String, Decision<R>> run(Connection connection, List<LockRequest> requests, Deadline deadline)
-                throws SQLException {
-            try {
-                return statement.run(
-                        connection,
-                        requests.stream().sorted(MySqlStatements.ROW_ORDER).toList(),
-                        deadline);
-            } catch (SQLException e) {
-                if (MySqlErrors.isCancellation(e)) {
-                    return byName(requests, request -> ifCancelled);
-                }
-                if (MySqlErrors.isConflict(e) || MySqlErrors.isTokenLimit(e)) {
-                    return Map.of();
-                }
-                throw e;
-            }
-        }
-
-        @Override
-        public boolean hasWaitedForRow(SQLException failure) {
-            return MySqlErrors.hasWaitedForRow(failure);
-        }
-
-        @Override
-        public int mostRequests() {
-            return MOST_ROWS;
-        }
     }
 }

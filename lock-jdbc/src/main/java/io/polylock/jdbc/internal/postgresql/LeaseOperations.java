@@ -5,7 +5,8 @@ import static io.polylock.jdbc.internal.postgresql.PostgresBatchRenewal.texts;
 
 import io.polylock.jdbc.internal.connection.BorrowedConnection;
 import io.polylock.jdbc.internal.connection.Decision;
-import io.polylock.jdbc.internal.connection.StatementQueue;
+import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -14,12 +15,13 @@ import io.polylock.spi.Ownership;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -37,7 +39,7 @@ import java.util.stream.Collectors;
  * hand-over count from before their wait for the row. The holder counts from before its request, so it never relies on a lease for longer
  * than the row says.
  */
-final class LeaseOperations {
+final class LeaseOperations implements Leases.OfWriters {
 
     /** The part of the TTL by which a wait for the row may shorten a new lease. */
     private static final int TTL_PARTS = 10;
@@ -45,6 +47,10 @@ final class LeaseOperations {
     private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
     private final ServerCapabilities capabilities;
     private final PostgresErrors errors;
+
+    /** The id of this client in the column {@code waiters}. */
+    private final Supplier<String> ownWaiterId;
+
     private final NamedStatement acquire;
     private final NamedStatement reacquire;
     private final NamedStatement handOver;
@@ -53,7 +59,8 @@ final class LeaseOperations {
     private final NamedStatement acquireAll;
     private final NamedStatement releaseAll;
 
-    LeaseOperations(LockSql sql, ServerCapabilities capabilities, PostgresErrors errors) {
+    LeaseOperations(LockSql sql, ServerCapabilities capabilities, PostgresErrors errors, Supplier<String> ownWaiterId) {
+        this.ownWaiterId = ownWaiterId;
         this.capabilities = capabilities;
         this.errors = errors;
         this.acquire = NamedStatement.of(sql.acquire());
@@ -65,7 +72,8 @@ final class LeaseOperations {
         this.releaseAll = NamedStatement.of(sql.releaseAll());
     }
 
-    Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    @Override
+    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
         capabilities.check(connection);
         if (recentlyReleased.remove(request.name())) {
             Optional<Acquisition> result = reacquire(connection, request, deadline);
@@ -85,8 +93,8 @@ final class LeaseOperations {
                         RowReader::exclusiveAcquisition));
     }
 
-    /** Replaces the owner {@code giver} by the owner of the request. */
-    Acquisition handOver(Connection connection, OwnerToken giver, LockRequest request, Deadline deadline)
+    @Override
+    public Acquisition handOver(Connection connection, OwnerToken giver, LockRequest request, Deadline deadline)
             throws SQLException {
         capabilities.check(connection);
         Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
@@ -94,22 +102,18 @@ final class LeaseOperations {
         return granted(request, handOver.execute(connection, parameters, RowReader::acquisition));
     }
 
-    Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    @Override
+    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
         capabilities.check(connection);
         return renew.execute(connection, parameters(request, LockSql.lockTimeout(deadline)), RowReader::ownership)
                 .orElse(Ownership.ABSENT);
     }
 
-    /**
-     * Releases a lease without a notification.
-     *
-     * @param releaser the id of this client in the column {@code waiters}
-     */
-    ReleaseResult release(Connection connection, LockRequest request, String releaser, Deadline deadline)
-            throws SQLException {
+    @Override
+    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
         capabilities.check(connection);
         Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
-        parameters.put("releaser", releaser);
+        parameters.put("releaser", ownWaiterId.get());
         ReleaseResult result = release.execute(connection, parameters, RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
         if (result == ReleaseResult.NOBODY_WAITS || result == ReleaseResult.ONLY_RELEASER_WAITS) {
@@ -118,40 +122,33 @@ final class LeaseOperations {
         return result;
     }
 
-    /** A {@link StatementQueue.SharedStatement}. */
-    Map<String, Decision<Acquisition>> acquireAll(
-            Connection connection, Collection<LockRequest> requests, Deadline deadline) throws SQLException {
+    @Override
+    public Map<String, Decision<Acquisition>> acquireAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
         capabilities.check(connection);
-        Map<String, Object> parameters = Map.of(
-                "names", texts(requests, request -> request.name().value()),
-                "owners", texts(requests, request -> request.owner().value()),
-                "labels", texts(requests, LockRequest::label),
-                "ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
-                "lockTimeout", LockSql.lockTimeout(PostgresBatchRenewal.rowWaitEnd(deadline)));
         Map<String, LockRequest> byName = requests.stream()
                 .collect(Collectors.toMap(request -> request.name().value(), request -> request));
-        return acquireAll.executeByName(
+        return acquireAll.executeBySubject(
                 connection,
-                parameters,
+                toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
                 row -> row.getBoolean("granted")
                         ? Decision.granted(
-                                Objects.requireNonNull(byName.get(row.getString("name"))), row.getLong("token"))
+                                Objects.requireNonNull(byName.get(row.getString("subject"))), row.getLong("token"))
                         : Decision.heldBy(
                                 row.getString("holder"),
                                 RowReader.exclusiveAcquisition(row).orElseThrow()));
     }
 
-    /** A {@link StatementQueue.SharedStatement}. */
-    Map<String, Decision<ReleaseResult>> releaseAll(
-            Connection connection, Collection<LockRequest> requests, String releaser, Deadline deadline)
-            throws SQLException {
+    @Override
+    public Map<String, Decision<ReleaseResult>> releaseAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
         capabilities.check(connection);
         Map<String, Object> parameters = Map.of(
                 "names", texts(requests, request -> request.name().value()),
                 "keys", texts(requests, PostgresBatchRenewal::key),
-                "releaser", releaser,
+                "releaser", ownWaiterId.get(),
                 "lockTimeout", LockSql.lockTimeout(deadline));
-        return releaseAll.executeByName(connection, parameters, row -> Decision.of(RowReader.releaseResult(row)));
+        return releaseAll.executeBySubject(connection, parameters, row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     /**
@@ -183,7 +180,17 @@ final class LeaseOperations {
                         () -> errors.general().tokensExhausted(request.name().value()));
     }
 
-    private static Map<String, Object> parameters(LockRequest request, String lockTimeout) {
+    /** The parameters of a statement that acquires several leases. */
+    static Map<String, Object> toAcquire(List<LockRequest> requests, Deadline waitEnd) {
+        return Map.of(
+                "names", texts(requests, request -> request.name().value()),
+                "owners", texts(requests, request -> request.owner().value()),
+                "labels", texts(requests, LockRequest::label),
+                "ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
+                "lockTimeout", LockSql.lockTimeout(waitEnd));
+    }
+
+    static Map<String, Object> parameters(LockRequest request, String lockTimeout) {
         return Map.of(
                 "name", request.name().value(),
                 "owner", request.owner().value(),

@@ -75,7 +75,7 @@ final class LockSql {
 
     /**
      * Acquires locks with different names, in the order of the names, so that two such statements cannot deadlock. Parameters: names,
-     * owners, labels, ttls, lockTimeout. Returns name and the columns of {@link #acquire} for each lock that it has granted or
+     * owners, labels, ttls, lockTimeout. Returns the name as subject and the columns of {@link #acquire} for each lock that it has granted or
      * found held by another owner.
      */
     String acquireAll() {
@@ -98,7 +98,7 @@ final class LockSql {
                       acquired_at = excluded.acquired_at, expires_at = excluded.expires_at
                   WHERE (lock.owner IS NULL OR lock.expires_at <= pg_catalog.clock_timestamp()) AND lock.token < %4$s
                   RETURNING name, token)
-                SELECT name, true AS granted, token, NULL::double precision AS remaining, NULL AS holder FROM granted
+                SELECT name AS subject, true AS granted, token, NULL::double precision AS remaining, NULL AS holder FROM granted
                 UNION ALL SELECT name, false, 0, remaining, (SELECT lock.owner::pg_catalog.text FROM %1$s AS lock WHERE lock.name = requested.name)
                 FROM requested WHERE remaining IS NOT NULL
                 """
@@ -192,7 +192,7 @@ final class LockSql {
     }
 
     /**
-     * Releases several locks, and skips locked rows. Parameters: names, keys, releaser, lockTimeout. Returns name and the columns of
+     * Releases several locks, and skips locked rows. Parameters: names, keys, releaser, lockTimeout. Returns the name as subject and the columns of
      * {@link #release} for each released lease.
      */
     String releaseAll() {
@@ -202,7 +202,7 @@ final class LockSql {
                   SELECT name FROM %1$s
                   WHERE name = ANY (:names::pg_catalog.text[]) AND %4$s = ANY (:keys::pg_catalog.text[]) AND %2$s AND (SELECT %3$s)
                   FOR UPDATE SKIP LOCKED))
-                RETURNING name, true AS done, waiters IS NOT NULL AS has_waiters,
+                RETURNING name AS subject, true AS done, waiters IS NOT NULL AS has_waiters,
                           waiters = ARRAY[:releaser::pg_catalog.text] AS only_releaser_waits
                 """
                 .formatted(table, SqlFragments.HELD, SqlFragments.SETTINGS, SqlFragments.LEASE_KEY);
@@ -244,8 +244,13 @@ final class LockSql {
      * if the lock is free. A lease of the same owner has a locked row. {@code txid_current} fails on a standby, whose data may be outdated.
      */
     String findOwners() {
+        return findOwners("lock.owner = requested.owner");
+    }
+
+    /** @param isOwner tells whether {@code requested.owner} holds the row {@code lock} */
+    String findOwners(String isOwner) {
         return """
-                SELECT (SELECT lock.owner = requested.owner FROM %s AS lock
+                SELECT (SELECT %s FROM %s AS lock
                         WHERE lock.name = requested.name AND lock.expires_at > pg_catalog.clock_timestamp()) AS same_owner
                 FROM ROWS FROM (
                   pg_catalog.unnest(:names::pg_catalog.text[]), pg_catalog.unnest(:owners::pg_catalog.text[]))
@@ -253,7 +258,7 @@ final class LockSql {
                 WHERE pg_catalog.txid_current() > 0
                 ORDER BY requested.position
                 """
-                .formatted(table);
+                .formatted(isOwner, table);
     }
 
     /** Reads the row of a held lock. Parameter: name. */

@@ -42,10 +42,10 @@ final class NamedStatement {
         return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
     }
 
-    /** Executes the statement and returns its rows by their column {@code name}. */
-    <T> Map<String, T> executeByName(Connection connection, Map<String, Object> values, RowMapper<T> reader)
+    /** Executes the statement and returns its rows by their column {@code subject}. */
+    <T> Map<String, T> executeBySubject(Connection connection, Map<String, Object> values, RowMapper<T> reader)
             throws SQLException {
-        return executeForRows(connection, values, row -> Map.entry(row.getString("name"), reader.read(row))).stream()
+        return executeForRows(connection, values, row -> Map.entry(row.getString("subject"), reader.read(row))).stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Renews several leases in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
+ * Renews several leases of one mode in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
  * why leases were not renewed. Thread-safe.
  */
 final class PostgresBatchRenewal implements BatchRenewal {
@@ -31,14 +31,23 @@ final class PostgresBatchRenewal implements BatchRenewal {
     /** How long one locked row may delay the other renewals. Longer than an operation on a lock keeps its row locked. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
 
-    private final LockSql sql;
+    /** The statements for one mode, as {@link LockSql} describes them. */
+    private record Statements(String renewAll, String renewUnlocked, String findOwners) {}
+
+    private final Statements ofWriters;
+    private final Statements ofReaders;
     private final OperationExecutor executor;
     private final ServerCapabilities capabilities;
     private final PostgresErrors errors;
 
     PostgresBatchRenewal(
-            LockSql sql, OperationExecutor executor, ServerCapabilities capabilities, PostgresErrors errors) {
-        this.sql = sql;
+            LockSql sql,
+            ReadSql readSql,
+            OperationExecutor executor,
+            ServerCapabilities capabilities,
+            PostgresErrors errors) {
+        this.ofWriters = new Statements(sql.renewAll(), sql.renewUnlocked(), sql.findOwners());
+        this.ofReaders = new Statements(readSql.change(), readSql.changeUnlocked(), sql.findOwners(ReadSql.IS_MEMBER));
         this.executor = executor;
         this.capabilities = capabilities;
         this.errors = errors;
@@ -67,15 +76,19 @@ final class PostgresBatchRenewal implements BatchRenewal {
         return results;
     }
 
+    private Statements sql(List<LockRequest> requests) {
+        return requests.get(0).isRead() ? ofReaders : ofWriters;
+    }
+
     /** Returns the keys of the renewed leases. */
     private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
         long quarter = deadline.remainingNanos() / 4;
         try {
-            return renew(sql.renewAll(), requests, deadline);
+            return renew(sql(requests).renewAll(), requests, deadline);
         } catch (LockBackendException e) {
             // a statement that took most of the time has waited for the whole table, and would do so again
             if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
-                return renew(sql.renewUnlocked(), requests, deadline);
+                return renew(sql(requests).renewUnlocked(), requests, deadline);
             }
             throw e;
         }
@@ -95,14 +108,19 @@ final class PostgresBatchRenewal implements BatchRenewal {
 
     static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
             throws SQLException {
-        Map<String, Long> ttls = requests.stream()
-                .collect(Collectors.toMap(PostgresBatchRenewal::key, LockRequest::ttlMicros, Math::max));
-        Map<String, Object> parameters = Map.of(
+        Map<String, Object> parameters = parameters(requests, LockRequest::ttlMicros, waitEnd);
+        return Set.copyOf(NamedStatement.of(statement).executeForRows(connection, parameters, row -> row.getString(1)));
+    }
+
+    /** The parameters of a statement that gives several leases new TTLs. */
+    static Map<String, Object> parameters(
+            List<LockRequest> requests, Function<LockRequest, Long> ttl, Deadline waitEnd) {
+        Map<String, Long> ttls = requests.stream().collect(Collectors.toMap(PostgresBatchRenewal::key, ttl, Math::max));
+        return Map.of(
                 "names", texts(requests, request -> request.name().value()),
                 "keys", ttls.keySet().toArray(String[]::new),
                 "ttls", ttls.values().stream().map(String::valueOf).toArray(String[]::new),
                 "lockTimeout", LockSql.lockTimeout(waitEnd));
-        return Set.copyOf(NamedStatement.of(statement).executeForRows(connection, parameters, row -> row.getString(1)));
     }
 
     /** Finds out why leases were not renewed. */
@@ -114,7 +132,8 @@ final class PostgresBatchRenewal implements BatchRenewal {
             Map<String, Object> parameters = Map.of(
                     "names", texts(requests, request -> request.name().value()),
                     "owners", texts(requests, request -> request.owner().value()));
-            return executor.run(deadline, (connection, untilDeadline) -> NamedStatement.of(sql.findOwners())
+            return executor.run(deadline, (connection, untilDeadline) -> NamedStatement.of(
+                            sql(requests).findOwners())
                     .executeForRows(connection, parameters, this::reason));
         } catch (LockBackendException e) {
             return Renewals.allFailed(requests, e);

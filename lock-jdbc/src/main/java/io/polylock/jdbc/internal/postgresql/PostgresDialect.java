@@ -53,6 +53,11 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
         return PostgresSession.runningStatements(connection, table.quoted());
     }
 
+    @Override
+    public boolean hasWaitedForRow(SQLException failure) {
+        return PostgresErrors.isRowLocked(failure);
+    }
+
     /** Runs an operation as one statement. If the server rolled it back, repeats it in a transaction that avoids the error. */
     @Override
     public <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException {

@@ -11,11 +11,13 @@ import io.polylock.internal.support.SignalSubscriptions.SignalMark;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.ReleaseResult;
+import io.polylock.jdbc.internal.table.TableSignals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
-import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /**
  * Release signals through the column {@code waiters} and NOTIFY. A waiting client is registered in the row of the lock. After a release
@@ -38,11 +41,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *   <li>If other clients wait at a release, a second statement notifies the next one in the background. It removes clients whose advisory
  *       lock it can acquire in shared mode, because they are gone.
  *   <li>A notified client that finds the lock taken again returns to the front, because it was its turn.
+ *   <li>The start and the end of a group of readers notify all waiting clients.
  *   <li>If only this client waits, it wakes its own calls without a statement.
  *   <li>After the listening connection was replaced, this client registers again and asks once for each lock for which it waits.
  * </ol>
  */
-final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
+final class PostgresReleaseSignals implements TableSignals {
 
     private static final Duration BACKGROUND_TIME_LIMIT = Duration.ofSeconds(2);
     private static final int CLIENT_ID_LENGTH = 16;
@@ -59,12 +63,13 @@ final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
     private final NamedStatement register;
     private final NamedStatement unregister;
     private final NamedStatement notifyNext;
+    private final NamedStatement notifyEach;
     private final NamedStatement moveToFront;
     private final ServerCapabilities capabilities;
     private final PostgresErrors errors;
     private final OperationExecutor executor;
     private final SignalSubscriptions subscriptions = new SignalSubscriptions();
-    private final Set<LockName> queuedNotifications = ConcurrentHashMap.newKeySet();
+    private final Set<Notification> queuedNotifications = ConcurrentHashMap.newKeySet();
 
     private final RecentValues<Duration> contendedReleases = new RecentValues<>();
 
@@ -77,18 +82,22 @@ final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
     private final NotificationListener listener;
     private final AtomicBoolean pollingLogged = new AtomicBoolean();
 
+    private record Notification(NamedStatement statement, LockName lock) {}
+
     /** The result of {@link LockSql#register}. */
     private record Registration(boolean held, boolean listening) {}
 
     PostgresReleaseSignals(
             ConnectionSource connectionSource,
             LockSql sql,
+            ReadSql readSql,
             ServerCapabilities capabilities,
             OperationExecutor executor,
             PostgresErrors errors) {
         this.register = NamedStatement.of(sql.register());
         this.unregister = NamedStatement.of(sql.unregister());
         this.notifyNext = NamedStatement.of(sql.notifyNext());
+        this.notifyEach = NamedStatement.of(readSql.notifyEach());
         this.moveToFront = NamedStatement.of(sql.moveToFront());
         this.capabilities = capabilities;
         this.errors = errors;
@@ -129,7 +138,7 @@ final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
 
     @Override
     public boolean passOn(LockName lock, Duration answerWithin) {
-        return notifyNext(lock, Deadline.in(answerWithin));
+        return send(new Notification(notifyNext, lock), Deadline.in(answerWithin));
     }
 
     /** The id of this client in the column {@code waiters}. Empty while it receives no notifications. */
@@ -138,53 +147,64 @@ final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
     }
 
     /** To be read before a request for a lock is sent. Empty if this client does not wait for the lock. */
-    Optional<SignalMark> position(LockName lock) {
+    private Optional<SignalMark> position(LockName lock) {
         return subscriptions.mark(lock.value());
     }
 
+    @Override
+    public Consumer<Acquisition> acquiring(LockRequest request) {
+        Optional<SignalMark> before = position(request.name());
+        return answer -> before.ifPresent(mark -> answered(request, mark, answer));
+    }
+
     /** Marks the signals up to a position as followed by a request, and repeats a failed registration, because the server answers. */
-    void answered(LockName lock, SignalMark before) {
+    private void answered(LockRequest request, SignalMark before, Acquisition answer) {
+        LockName lock = request.name();
         subscriptions.answered(lock.value(), before);
         if (unregistered.remove(lock)) {
             executor.runInBackground(() -> listener.waiterId().ifPresent(id -> registerAgain(lock, id)));
         }
-    }
-
-    /** The same for an exclusive request. A group of readers does not change the order of the waiting clients. */
-    void answered(LockName lock, SignalMark before, Acquisition answer) {
-        answered(lock, before);
+        // readers do not change the order of the waiting clients
         boolean isTaken = answer instanceof Acquisition.Contended contended
                 && contended.freeIn().isPresent();
-        if (before.pending() && notified.remove(lock.value()) && isTaken) {
+        if (!request.isRead() && before.pending() && notified.remove(lock.value()) && isTaken) {
             executor.runInBackground(() -> listener.waiterId().ifPresent(id -> change(moveToFront, lock, id)));
         }
     }
 
-    /** Wakes the next waiter. To be called after the commit of the release, because until then others see the lock as held. */
-    void released(LockName lock, ReleaseResult result) {
-        // Only a notification removes a waiter that has died.
-        boolean wakesOther = result == ReleaseResult.OTHERS_WAIT && capabilities.canNotify();
-        contendedReleases.set(lock, Optional.of(TIME_TO_ASK).filter(time -> wakesOther));
+    @Override
+    public void released(LockRequest request, ReleaseResult result) {
+        LockName lock = request.name();
+        if (!request.isRead()) {
+            // Only a notification removes a waiter that has died.
+            boolean wakesOther = result == ReleaseResult.OTHERS_WAIT && capabilities.canNotify();
+            contendedReleases.set(lock, Optional.of(TIME_TO_ASK).filter(time -> wakesOther));
+        }
         switch (result) {
             case ONLY_RELEASER_WAITS -> executor.runInBackground(() -> subscriptions.releasedForOwnCalls(lock.value()));
             // an earlier release whose answer was lost may have freed the lock
-            case OTHERS_WAIT, ABSENT -> startNotification(lock);
+            case OTHERS_WAIT, ABSENT -> start(new Notification(request.isRead() ? notifyEach : notifyNext, lock));
             case NOBODY_WAITS, OTHER_OWNER -> {}
         }
     }
 
+    /** Notifies all waiting clients in the background. */
+    void notifyEach(LockName lock) {
+        start(new Notification(notifyEach, lock));
+    }
+
     /**
-     * Notifies the next waiting client in the background. A notification that has not begun yet serves for several releases of the lock,
-     * so that they do not pile up when releases are faster than notifications.
+     * Sends a notification in the background. One that has not begun yet serves for several releases of the lock, so that they do not pile
+     * up when releases are faster than notifications.
      */
-    private void startNotification(LockName lock) {
-        if (queuedNotifications.add(lock)) {
+    private void start(Notification notification) {
+        if (queuedNotifications.add(notification)) {
             boolean queued = executor.runInBackground(() -> {
-                queuedNotifications.remove(lock);
-                notifyNext(lock);
+                queuedNotifications.remove(notification);
+                send(notification, Deadline.in(BACKGROUND_TIME_LIMIT));
             });
             if (!queued) {
-                queuedNotifications.remove(lock);
+                queuedNotifications.remove(notification);
             }
         }
     }
@@ -194,19 +214,26 @@ final class PostgresReleaseSignals implements ReleaseSignals, AutoCloseable {
         listener.close();
     }
 
+    /** Notifies the next waiting client, unless the lock was acquired meanwhile. */
     private void notifyNext(LockName lock) {
-        notifyNext(lock, Deadline.in(BACKGROUND_TIME_LIMIT));
+        passOn(lock, BACKGROUND_TIME_LIMIT);
     }
 
-    /** Notifies the next waiting client, unless the lock was acquired meanwhile. Returns whether it has notified one. */
-    private boolean notifyNext(LockName lock, Deadline end) {
+    /** Returns whether it has notified a client. */
+    private boolean send(Notification notification, Deadline end) {
         return executor.run(end, (connection, deadline) -> {
-            if (!capabilities.canNotify()) {
-                return false;
-            }
             Map<String, Object> parameters = Map.of(
-                    "name", lock.value(), "releaser", ownWaiterId(), "lockTimeout", LockSql.lockTimeout(deadline));
-            return notifyNext.execute(connection, parameters, row -> true).isPresent();
+                    "name",
+                    notification.lock().value(),
+                    "releaser",
+                    ownWaiterId(),
+                    "lockTimeout",
+                    LockSql.lockTimeout(deadline));
+            return capabilities.canNotify()
+                    && notification
+                            .statement()
+                            .execute(connection, parameters, row -> true)
+                            .isPresent();
         });
     }
 

@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A statement computes the new values only from the row that it has locked, because its snapshot may lack another reader. All its
  * parts use the time of its start, so that they agree on the members. A wait for the row therefore shortens a lease.
+ *
+ * <p>Statements lock their rows in the order of the names. Their arrays are in subqueries, because the server would otherwise plan each
+ * execution anew for their lengths.
  */
 record ReadSql(LockTable table) {
 
@@ -36,11 +39,17 @@ record ReadSql(LockTable table) {
                THEN pg_catalog.string_to_array(pg_catalog.substr(lock.owner, 34) COLLATE pg_catalog."C", ' ') END) AS entry
              WHERE pg_catalog.right(entry, 16)::bigint > $NOW) AS members""";
 
-    /** The seconds for which a reader is refused. Null if it is not. */
+    /** The condition of {@link LockSql#findOwners(String)} for readers. */
+    static final String IS_MEMBER = ("EXISTS (SELECT FROM " + MEMBERS + " WHERE reader = requested.owner)")
+            .replace("$GROUP", GROUP)
+            .replace("$NOW", NOW);
+
+    /** The seconds for which all readers in the text $READERS are refused. Null if one is not. */
     private static final String REFUSAL =
             """
             CASE WHEN $GROUP THEN (
-              SELECT CASE WHEN pg_catalog.bool_or(reader = :owner) THEN NULL WHEN $MARK > $NOW THEN $MARK - $NOW
+              SELECT CASE WHEN pg_catalog.bool_or(pg_catalog.strpos($READERS COLLATE pg_catalog."C", reader) > 0) THEN NULL
+                          WHEN $MARK > $NOW THEN $MARK - $NOW
                           WHEN pg_catalog.count(*) >= $MAX_READERS THEN $RETRY_WHEN_FULL END / 1000000::double precision
               FROM $MEMBERS)
             WHEN lock.owner IS NOT NULL AND lock.expires_at > pg_catalog.statement_timestamp()
@@ -57,56 +66,90 @@ record ReadSql(LockTable table) {
                     .formatted(SqlFragments.advisoryLock("waiter"));
 
     /**
-     * Starts or joins a group. Parameters: name, owner, ttl, lockTimeout. Returns granted, token and remaining as {@link LockSql#acquire},
-     * and signals: whether this reader has started the group while clients wait. Returns no row if a concurrent request has refused this
-     * one. Writes nothing if the reader is refused.
+     * Lets readers start or join groups, as far as they have room. Parameters: names, owners, ttls, lockTimeout, for at most a full group.
+     * Returns for each reader its subject and name; granted, token and remaining as {@link LockSql#acquire}; and signals: whether it has
+     * started the group while clients wait. Returns no row for a reader that another one or a concurrent request has kept out. Writes
+     * nothing for a refused reader.
      */
     String acquire() {
         return expand(
                 """
-                WITH found AS MATERIALIZED (SELECT token, $REFUSAL AS remaining FROM $TABLE AS lock WHERE name = :name),
-                refused AS MATERIALIZED (SELECT * FROM found WHERE remaining IS NOT NULL OR token >= $LAST_TOKEN),
+                WITH requested AS MATERIALIZED (
+                  SELECT each.name, each.owner AS reader, $NOW + each.ttl AS ends, found.token, found.remaining,
+                         found.remaining IS NOT NULL OR coalesce(found.token, 0) >= $LAST_TOKEN AS refused
+                  FROM ROWS FROM (
+                    pg_catalog.unnest((SELECT :names::pg_catalog.text[])), pg_catalog.unnest((SELECT :owners::pg_catalog.text[])),
+                    pg_catalog.unnest((SELECT :ttls::bigint[]))) AS each (name, owner, ttl)
+                  LEFT JOIN LATERAL (
+                    SELECT token, $REFUSAL_OF_ONE AS remaining FROM $TABLE AS lock WHERE lock.name = each.name LIMIT 1) AS found ON true),
                 granted AS (
                   INSERT INTO $TABLE AS lock (name, owner, label, token, acquired_at, expires_at)
-                  SELECT :name, pg_catalog.left(:owner, 8) || ' shared 0000000000000000 ' || :owner || '='
-                           || pg_catalog.lpad(($NOW + :ttl)::pg_catalog.text, 16, '0'),
-                         '$LABEL', $LEAST_TOKEN, pg_catalog.statement_timestamp(), $AS_TIME * ($NOW + :ttl)
-                  WHERE NOT EXISTS (SELECT FROM refused) AND $SETTINGS
+                  SELECT name, pg_catalog.left(pg_catalog.min(reader), 8) || ' shared 0000000000000000' || $ENTRIES,
+                         '$LABEL', $LEAST_TOKEN, pg_catalog.statement_timestamp(), $AS_TIME * pg_catalog.max(ends)
+                  FROM requested WHERE NOT refused AND (SELECT $SETTINGS) GROUP BY name ORDER BY name COLLATE pg_catalog."C"
                   ON CONFLICT (name) DO UPDATE SET label = excluded.label, (owner, token, acquired_at, expires_at) = (
-                    SELECT CASE WHEN pg_catalog.count(*) = 0 THEN excluded.owner
-                             ELSE pg_catalog.left(lock.owner, 32) || coalesce($ENTRIES FILTER (WHERE reader <> :owner), '')
-                               || ' ' || :owner || '=' || pg_catalog.lpad(
-                                 greatest(pg_catalog.max(ends) FILTER (WHERE reader = :owner), $NOW + :ttl)::pg_catalog.text, 16, '0') END,
-                           CASE WHEN pg_catalog.count(*) = 0 THEN greatest(lock.token + 1, excluded.token) ELSE lock.token END,
-                           CASE WHEN pg_catalog.count(*) = 0 THEN excluded.acquired_at ELSE lock.acquired_at END,
-                           $AS_TIME * greatest(pg_catalog.max(ends), $NOW + :ttl)
-                    FROM $MEMBERS)
-                  WHERE $REFUSAL IS NULL AND lock.token < $LAST_TOKEN
-                  RETURNING token, waiters IS NOT NULL AND pg_catalog.left(owner, 8) = pg_catalog.left(:owner, 8) AS signals)
-                SELECT true AS granted, token, NULL::double precision AS remaining, signals FROM granted
-                UNION ALL SELECT false, token, remaining, false FROM refused
+                    SELECT CASE WHEN pg_catalog.bool_or(is_member) THEN pg_catalog.left(lock.owner, 32) || $ENTRIES ELSE excluded.owner END,
+                           CASE WHEN pg_catalog.bool_or(is_member) THEN lock.token ELSE greatest(lock.token + 1, excluded.token) END,
+                           CASE WHEN pg_catalog.bool_or(is_member) THEN lock.acquired_at ELSE excluded.acquired_at END,
+                           $AS_TIME * pg_catalog.max(ends)
+                    FROM (SELECT reader, pg_catalog.max(ends) AS ends, pg_catalog.bool_or(is_member) AS is_member
+                          FROM (SELECT reader, ends, true AS is_member FROM $MEMBERS
+                                UNION ALL SELECT pg_catalog.left(entry, 32), pg_catalog.right(entry, 16)::bigint, false
+                                FROM pg_catalog.unnest(pg_catalog.string_to_array(
+                                  pg_catalog.substr(excluded.owner, 34) COLLATE pg_catalog."C", ' ')) AS entry) AS entries
+                          GROUP BY reader HAVING pg_catalog.bool_or(is_member) OR coalesce($MARK, 0) <= $NOW
+                          ORDER BY 3 DESC, 1 LIMIT $MAX_READERS) AS admitted)
+                  WHERE $REFUSAL_OF_ALL IS NULL AND lock.token < $LAST_TOKEN
+                  RETURNING name, token, owner::pg_catalog.text COLLATE pg_catalog."C" AS owner, waiters IS NOT NULL AS has_waiters)
+                SELECT reader || ' ' || requested.name AS subject, requested.name, NOT refused AS granted, remaining,
+                       CASE WHEN refused THEN requested.token ELSE granted.token END AS token,
+                       NOT refused AND has_waiters AND pg_catalog.left(owner, 8) = pg_catalog.left(reader, 8) AS signals
+                FROM requested LEFT JOIN granted ON granted.name = requested.name
+                WHERE refused OR pg_catalog.strpos(owner, reader) > 0
                 """);
     }
 
     /**
-     * Renews a member, or removes it if ttl is 0. Parameters: name, owner, ttl, lockTimeout. Returns done, and signals: whether the group
-     * has ended while clients wait. Returns no row if the lock is free. A group that ends keeps its owner while readers are held back.
+     * Renews members, and removes those whose TTL is 0. Parameters: names, keys, ttls, lockTimeout. Returns for each of them its key as
+     * subject, and the columns of {@link LockSql#release}, where clients wait only if the group has ended. If there is none but a lock is
+     * held, returns one row that is not done. A group that ends keeps its owner while readers are held back.
      */
     String change() {
+        return change("FOR UPDATE OF lock");
+    }
+
+    /** As {@link #change()}, but skips locked rows. */
+    String changeUnlocked() {
+        return change("FOR UPDATE OF lock SKIP LOCKED");
+    }
+
+    /**
+     * The TTLs are joined. An uncorrelated subquery inside that for the members would crash the server when it computes a second row anew
+     * after a concurrent change.
+     */
+    private String change(String locking) {
         return expand(
                 """
-                WITH done AS (
+                WITH requested AS MATERIALIZED (
+                  SELECT pg_catalog.jsonb_object(:keys::pg_catalog.text[], :ttls::pg_catalog.text[]) AS ttls),
+                locked AS MATERIALIZED (
+                  SELECT name, owner, expires_at FROM requested, $TABLE AS lock
+                  WHERE name = ANY ($NAMES) AND $HELD AND (SELECT pg_catalog.bool_or($TTL IS NOT NULL) FROM $MEMBERS) AND (SELECT $SETTINGS)
+                  ORDER BY name COLLATE pg_catalog."C" $LOCKING),
+                done AS (
                   UPDATE $TABLE AS lock SET (owner, expires_at) = (
                     SELECT CASE WHEN pg_catalog.count(*) > 0 OR $MARK > $NOW
                              THEN pg_catalog.left(lock.owner, 32) || coalesce($ENTRIES, '') END,
                            $AS_TIME * coalesce(pg_catalog.max(ends), $NOW)
-                    FROM (SELECT reader, greatest(ends, CASE WHEN reader = :owner THEN $NOW + :ttl END) AS ends
-                          FROM $MEMBERS WHERE reader <> :owner OR :ttl > 0) AS kept)
-                  WHERE name = :name AND $HELD AND (SELECT pg_catalog.bool_or(reader = :owner) FROM $MEMBERS) AND $SETTINGS
-                  RETURNING waiters IS NOT NULL AND expires_at <= pg_catalog.statement_timestamp() AS signals)
-                SELECT true AS done, signals FROM done
-                UNION ALL SELECT false, false FROM $TABLE WHERE name = :name AND $HELD AND NOT EXISTS (SELECT FROM done)
-                """);
+                    FROM (SELECT reader, greatest(ends, $NOW + $TTL) AS ends FROM $MEMBERS WHERE $TTL IS DISTINCT FROM 0) AS kept)
+                  FROM requested WHERE name = ANY (array(SELECT name FROM locked))
+                  RETURNING name, waiters IS NOT NULL AND expires_at <= pg_catalog.statement_timestamp() AS has_waiters)
+                SELECT reader || ' ' || lock.name COLLATE pg_catalog."C" AS subject, true AS done, has_waiters, false AS only_releaser_waits
+                FROM requested, locked AS lock JOIN done ON done.name = lock.name, LATERAL $MEMBERS WHERE $TTL IS NOT NULL
+                UNION ALL SELECT '', false, false, false
+                WHERE NOT EXISTS (SELECT FROM done) AND EXISTS (SELECT FROM $TABLE WHERE name = ANY ($NAMES) AND $HELD)
+                """
+                        .replace("$LOCKING", locking));
     }
 
     /** Raises the mark. Parameters: name, ttl, lockTimeout. The commit is not durable, because the writer repeats it. */
@@ -139,7 +182,10 @@ record ReadSql(LockTable table) {
     }
 
     private String expand(String sql) {
-        return sql.replace("$REFUSAL", REFUSAL)
+        return sql.replace("$REFUSAL_OF_ONE", REFUSAL.replace("$READERS", "each.owner"))
+                .replace("$REFUSAL_OF_ALL", REFUSAL.replace("$READERS", "excluded.owner"))
+                .replace("$TTL", "(requested.ttls ->> (reader || ' ' || lock.name))::bigint")
+                .replace("$NAMES", "array(SELECT pg_catalog.unnest(:names::pg_catalog.text[]))")
                 .replace("$MEMBERS", MEMBERS)
                 .replace("$ENTRIES", ENTRIES)
                 .replace("$CONNECTED", CONNECTED_WAITERS)

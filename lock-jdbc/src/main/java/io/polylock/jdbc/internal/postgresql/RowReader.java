@@ -2,6 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.jdbc.internal.table.GroupFormat;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.Tokens;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Fencing;

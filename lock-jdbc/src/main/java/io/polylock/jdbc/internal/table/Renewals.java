@@ -2,12 +2,18 @@
 package io.polylock.jdbc.internal.table;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockMode;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /** What the batch renewals of all databases share. */
 public final class Renewals {
@@ -20,6 +26,27 @@ public final class Renewals {
                 .map(LockRequest::answerWithin)
                 .min(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
+    }
+
+    /** Renews the leases of each mode in a batch of their own, all within one time limit. */
+    static List<RenewResult> byMode(List<LockRequest> requests, BatchRenewal batches) {
+        Deadline deadline = Deadline.in(timeLimit(requests));
+        Map<LockMode, Iterator<RenewResult>> results = new EnumMap<>(LockMode.class);
+        return requests.stream()
+                .map(request -> results.computeIfAbsent(request.mode(), mode -> {
+                            List<LockRequest> batch = requests.stream()
+                                    .filter(other -> other.mode() == mode)
+                                    .toList();
+                            return batches.renewAll(until(deadline, batch)).iterator();
+                        })
+                        .next())
+                .toList();
+    }
+
+    /** The requests with the time that is left. */
+    public static List<LockRequest> until(Deadline deadline, List<LockRequest> requests) {
+        Duration left = Duration.ofNanos(Math.max(1, deadline.remainingNanos()));
+        return requests.stream().map(request -> request.withAnswerWithin(left)).toList();
     }
 
     public static List<RenewResult> allFailed(List<LockRequest> requests, LockBackendException failure) {

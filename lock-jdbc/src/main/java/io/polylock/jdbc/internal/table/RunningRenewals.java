@@ -63,10 +63,7 @@ public final class RunningRenewals {
                 throw new LockBackendException(
                         Outcome.NOT_APPLIED, "the renewal was not repeated, because the first one has just ended");
             }
-            Duration left = Duration.ofNanos(Math.max(1, deadline.remainingNanos()));
-            return renewal.apply(requests.stream()
-                    .map(request -> request.withAnswerWithin(left))
-                    .toList());
+            return renewal.apply(Renewals.until(deadline, requests));
         } finally {
             first.forEach(startNanos::remove);
         }

@@ -20,6 +20,9 @@ public interface TableBackend extends LockBackend {
     /** See {@link io.polylock.spi.AsyncRequests#release}. */
     CompletionStage<Ownership> releaseAsync(LockRequest request);
 
+    /** See {@link io.polylock.spi.ReadLeases#holdBackReaders}. */
+    void holdBackReaders(LockRequest request);
+
     /** Creates the table if there is none. */
     void createTable();
 

@@ -291,7 +291,7 @@ class MySqlReadLeasesIT {
         assertThat(counts.min()).hasValue(expected);
     }
 
-    private static void run(Connection connection, String statement) {
+    static void run(Connection connection, String statement) {
         try {
             MySqlSession.execute(connection, statement);
         } catch (SQLException e) {

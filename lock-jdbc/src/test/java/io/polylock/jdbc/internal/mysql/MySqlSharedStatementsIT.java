@@ -14,6 +14,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.internal.connection.Decision;
 import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
@@ -161,14 +162,12 @@ class MySqlSharedStatementsIT {
                 Duration.ofHours(1));
         try (Connection connection =
                 DriverManager.getConnection(DATABASE.server().url())) {
-            writes.acquire().run(connection, List.of(patient("a"), patient("b")), Deadline.in(Database.PATIENCE));
+            writes.acquireAll(connection, List.of(patient("a"), patient("b")), Deadline.in(Database.PATIENCE));
 
-            assertThat(writes.release().run(connection, held, Deadline.in(Database.PATIENCE)))
+            assertThat(writes.releaseAll(connection, held, Deadline.in(Database.PATIENCE)))
                     .extractingByKeys("a", "b")
-                    .map(decision -> ((Decision.Answer<MySqlLeases.Result>) decision)
-                            .result()
-                            .ofOthers())
-                    .containsExactly(Interest.NONE, Interest.WAITS);
+                    .map(decision -> ((Decision.Answer<ReleaseResult>) decision).result())
+                    .containsExactly(ReleaseResult.NOBODY_WAITS, ReleaseResult.OTHERS_WAIT);
         }
     }
 

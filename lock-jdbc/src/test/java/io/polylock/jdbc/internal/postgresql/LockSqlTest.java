@@ -27,6 +27,8 @@ class LockSqlTest {
         return List.of(
                 read.acquire(),
                 read.change(),
+                read.changeUnlocked(),
+                sql.findOwners(ReadSql.IS_MEMBER),
                 read.holdBack(),
                 read.notifyEach(),
                 sql.acquire(),

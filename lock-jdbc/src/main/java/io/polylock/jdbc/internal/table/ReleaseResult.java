@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.jdbc.internal.postgresql;
+package io.polylock.jdbc.internal.table;
 
 import io.polylock.spi.Ownership;
 
 /** The result of a release: whose lease the row had, and which clients wait for the lock. */
-enum ReleaseResult {
+public enum ReleaseResult {
     /** The lease was released. */
     NOBODY_WAITS(Ownership.HELD),
     /** The lease was released, and only this client waits. */
@@ -22,7 +22,7 @@ enum ReleaseResult {
         this.ownership = ownership;
     }
 
-    Ownership ownership() {
+    public Ownership ownership() {
         return ownership;
     }
 }

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.table.DatabaseParts;
+import io.polylock.jdbc.internal.table.TableSettings;
+import io.polylock.spi.Deadline;
+import java.time.Duration;
+
+/** Assembles the parts of a backend for MySQL or MariaDB. */
+public final class MySqlDatabase {
+
+    private static final Duration CREATION_TIME_LIMIT = Duration.ofSeconds(10);
+
+    private MySqlDatabase() {}
+
+    /**
+     * Sends nothing yet.
+     *
+     * @param server the description of the server in messages
+     */
+    public static DatabaseParts parts(ConnectionSource connections, TableSettings settings, String server) {
+        MySqlErrors errors = new MySqlErrors(settings.table(), server);
+        TimedStatements timed = new TimedStatements(errors.general());
+        MySqlTable table = new MySqlTable(settings.table(), timed, errors);
+        var executor = new OperationExecutor(connections, new MySqlDialect(errors, table));
+        var signals = new PolledSignals(table, executor, settings.pollInterval());
+        var shared = new SharedWrites(
+                table, timed, signals::interestIn, settings.retention().duration());
+        var leases = new MySqlLeases(table, timed, errors, signals, shared);
+        var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
+        return new DatabaseParts(
+                server + ", table " + MySqlTable.shown(settings.table()),
+                executor,
+                leases,
+                new MySqlReaders(table, timed, leases, shared),
+                batches,
+                batches::requireUnlocked,
+                signals,
+                new MySqlInspection(table, timed, executor),
+                new MySqlRowDeletion(table, timed),
+                () -> executor.run(Deadline.in(CREATION_TIME_LIMIT), table::create));
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.mysql;
+
+import io.polylock.LockBackendException;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.table.GroupFormat;
+import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.ReleaseResult;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Acquires, renews and releases readers, each in one statement. Thread-safe.
+ *
+ * <p>A statement can neither count the members nor find the last end. So the row is read and {@linkplain ReadStatements#compact compacted}
+ * after a release that leaves other entries, for a waiting writer, and when a group has no room for another entry.
+ */
+record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases, SharedWrites shared)
+        implements Leases.OfReaders {
+
+    private static final Acquisition NO_ROOM = MySqlLeases.contendedFor(0);
+
+    /** Asks a second time if ended entries have taken the room. */
+    @Override
+    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        BoundSql sql = table.readStatements(connection, deadline)
+                .acquire(request, leases.signals().interestIn(request.name()));
+        Optional<Acquisition> answer = decided(connection, sql, request, deadline);
+        if (answer.isPresent()) {
+            return answer.get();
+        }
+        Collection<LockRow> row = read(connection, List.of(request), deadline);
+        Optional<Acquisition> refusal = row.stream().findFirst().flatMap(LockRow::refusalOfReader);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        compact(connection, row, deadline);
+        return decided(connection, sql, request, deadline).orElse(GroupFormat.ASK_AGAIN);
+    }
+
+    @Override
+    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        long key = leases.key(
+                connection, table.readStatements(connection, deadline).renew(request), deadline);
+        return leases.result(connection, key, request, deadline).ownership();
+    }
+
+    /** Also compacts after a repeated release, because the answer to the first one may have been lost. */
+    @Override
+    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        long key = leases.key(
+                connection, table.readStatements(connection, deadline).release(request), deadline);
+        ReleaseResult result = leases.result(connection, key, request, deadline);
+        if (key != ReadStatements.ENDED && result != ReleaseResult.ABSENT) {
+            tryToCompact(connection, List.of(request), deadline);
+        }
+        return result;
+    }
+
+    @Override
+    public Map<String, Decision<Acquisition>> acquireAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+        return shared.acquireAll(connection, requests, deadline);
+    }
+
+    @Override
+    public Map<String, Decision<ReleaseResult>> releaseAll(
+            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+        Deadline end = shared.onServer(requests, deadline);
+        Map<String, Decision<ReleaseResult>> decisions = shared.releaseAll(connection, requests, deadline);
+        List<LockRequest> besideOthers = requests.stream()
+                .filter(request ->
+                        decisions.get(Decision.subject(request)) instanceof Decision.Answer<ReleaseResult> answer
+                                && answer.result() == ReleaseResult.OTHERS_WAIT)
+                .toList();
+        if (!besideOthers.isEmpty()) {
+            tryToCompact(connection, besideOthers, end);
+        }
+        return decisions;
+    }
+
+    /** Also compacts, because a failed compaction may have left the lock to a reader that is gone. */
+    @Override
+    public void holdBack(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        timed.update(
+                connection, table.statements(connection, deadline).forReaders().holdBack(request), deadline);
+        if (table.hasColumnForReaders()) {
+            tryToCompact(connection, List.of(request), deadline);
+        }
+    }
+
+    /** Empty if the statement has changed no lease, and only the row tells why. */
+    private Optional<Acquisition> decided(Connection connection, BoundSql sql, LockRequest request, Deadline deadline)
+            throws SQLException {
+        return leases.grant(connection, sql, request, deadline).filter(answer -> !answer.equals(NO_ROOM));
+    }
+
+    /** Takes half of the remaining time at most. A failure is only logged, because the requests themselves have succeeded. */
+    private void tryToCompact(Connection connection, List<LockRequest> requests, Deadline end) {
+        Deadline deadline = end.share(2, Duration.ZERO);
+        try {
+            compact(connection, read(connection, requests, deadline), deadline);
+        } catch (SQLException | LockBackendException e) {
+            SafeLog.log(Level.DEBUG, "the readers of a lock were not compacted", e);
+            BorrowedConnection.abort(connection); // the answer may still arrive
+        }
+    }
+
+    private Collection<LockRow> read(Connection connection, List<LockRequest> requests, Deadline deadline)
+            throws SQLException {
+        List<String> names = requests.stream()
+                .map(request -> request.name().value())
+                .distinct()
+                .toList();
+        return table.rows(connection, names, LockRow.Columns.WITH_READERS, deadline)
+                .values();
+    }
+
+    private void compact(Connection connection, Collection<LockRow> rows, Deadline deadline) throws SQLException {
+        for (LockRow row : rows) {
+            if (row.needsCompaction()) {
+                timed.update(
+                        connection, table.readStatements(connection, deadline).compact(row), deadline);
+            }
+        }
+    }
+}
