@@ -108,8 +108,9 @@ final class LeaseFactory {
     /** Releases a lock that has no lease, and repeats the release in the background if it fails. A closing manager waits for it. */
     CompletableFuture<?> releaseOrUndo(RequestSender sender, Slot slot, LockRequest request) {
         LockRequest release = request.withAnswerWithin(leaseServices.answerWithin());
-        return managerLifecycle.track(Futures.started(() -> Uninterruptibles.call(() -> sender.release(slot, release))
-                        .orElseThrow())
+        CompletableFuture<Ownership> ended = Futures.started(
+                        () -> Uninterruptibles.call(() -> sender.release(slot, release))
+                                .orElseThrow())
                 .exceptionally(failure -> {
                     SafeLog.log(
                             Level.DEBUG,
@@ -117,6 +118,8 @@ final class LeaseFactory {
                             failure);
                     undoQueue.addGrant(slot, request);
                     return Ownership.ABSENT;
-                }));
+                });
+        managerLifecycle.track(ended);
+        return ended;
     }
 }

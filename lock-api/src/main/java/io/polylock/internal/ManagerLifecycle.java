@@ -56,13 +56,12 @@ final class ManagerLifecycle {
         closerPause.wake();
     }
 
-    /** Makes a closing manager wait for a request that no call waits for. Returns its argument. */
-    CompletableFuture<?> track(CompletableFuture<?> request) {
+    /** Makes a closing manager wait for a request that no call waits for. */
+    void track(CompletableFuture<?> request) {
         synchronized (this) {
             trackedRequests++;
         }
         var unused = request.whenComplete((answer, failure) -> requestEnded());
-        return request;
     }
 
     private synchronized void requestEnded() {

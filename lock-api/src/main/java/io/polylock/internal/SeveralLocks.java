@@ -142,7 +142,9 @@ record SeveralLocks(EngineContext context, AcquireRound round, OneLock oneLock) 
             }
             next += some.size();
         }
-        leases.subList(next, leases.size()).forEach(LeaseHandle::startRelease);
+        for (LeaseHandle lease : leases.subList(next, leases.size())) {
+            var unused = lease.startRelease();
+        }
     }
 
     /** Returns false if an answer is missing. */

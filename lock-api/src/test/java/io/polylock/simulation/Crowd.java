@@ -8,6 +8,7 @@ import io.polylock.internal.LeaseKind;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
@@ -38,7 +39,8 @@ final class Crowd {
     /** More than the places of a server for asynchronous calls. */
     private static final int CALLS = 600;
 
-    private static final int LOADS = Load.values().length - 1;
+    private static final List<Load> LOADS = List.copyOf(EnumSet.complementOf(EnumSet.of(Load.NONE)));
+    private static final List<LeaseKind> KINDS = List.of(LeaseKind.values());
     private static final Duration TIME = Duration.ofSeconds(3);
 
     private final World world;
@@ -48,13 +50,11 @@ final class Crowd {
     Crowd(World world, Client client, long seed) {
         this.world = world;
         this.client = client;
-        this.kind = LeaseKind.values()[Math.floorMod(seed / SEEDS_PER_CROWD / LOADS, LeaseKind.values().length)];
+        this.kind = KINDS.get(Math.floorMod(seed / SEEDS_PER_CROWD / LOADS.size(), KINDS.size()));
     }
 
     static Load loadOf(long seed) {
-        return seed % SEEDS_PER_CROWD == 0
-                ? Load.values()[1 + Math.floorMod(seed / SEEDS_PER_CROWD, LOADS)]
-                : Load.NONE;
+        return seed % SEEDS_PER_CROWD == 0 ? LOADS.get(Math.floorMod(seed / SEEDS_PER_CROWD, LOADS.size())) : Load.NONE;
     }
 
     static boolean isUnanswered(World world, String slot) {
