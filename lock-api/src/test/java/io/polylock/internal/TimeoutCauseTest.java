@@ -168,6 +168,23 @@ class TimeoutCauseTest {
     }
 
     @Test
+    void aTakenLockIsNoFailureWhileTheLastRequestOfAWaitIsUndone() throws Exception {
+        fixture.acquireByOtherClient(MINUTE);
+        fixture.backend.onAcquire(step -> {
+            throw ScriptedBackend.noAnswer();
+        });
+        fixture.backend.onRelease(step -> {
+            fixture.blockFor(Duration.ofMillis(10));
+            return step.get();
+        });
+        assertThat(fixture.failureOf(() -> fixture.lock.acquire(Duration.ofMillis(1))))
+                .isInstanceOf(LockBackendException.class);
+        fixture.backend.onAcquire(Supplier::get);
+
+        assertThat(fixture.lock.tryAcquire()).isEmpty();
+    }
+
+    @Test
     void aRequestThatArrivesAfterItsFirstUndoIsRecognisedByItsOwnerToken() {
         AtomicReference<Supplier<Acquisition>> late = new AtomicReference<>();
         fixture.backend.onAcquire(step -> {

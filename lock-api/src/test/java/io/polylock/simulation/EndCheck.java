@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.simulation;
 
+import io.polylock.LockMode;
 import io.polylock.internal.EngineInternals;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
@@ -47,7 +49,7 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         }
     }
 
-    /** A closed manager leaves held leases, minimum holds, and the undos and releases that a fault has delayed to their TTL. */
+    /** A closed manager leaves held leases, some minimum holds, and the undos and releases that a fault has delayed to their TTL. */
     private boolean isLeftByClose(Grant grant) {
         Client client = clients.stream()
                 .filter(one -> one.name.equals(grant.manager))
@@ -56,7 +58,22 @@ record EndCheck(World world, List<Client> clients, LockBackend store) {
         boolean wasHeld = grant.lease.flatMap(LeaseHandle::lossCause).isPresent();
 
         return client.isClosing()
-                && (wasHeld || grant.hadMinHold || grant.hadFault || world.disturbances.haveAffected(client.name));
+                && (wasHeld || endsMinHold(grant) || grant.hadFault || world.disturbances.haveAffected(client.name));
+    }
+
+    /** The lock stays for the minimum hold. It stays for its TTL if the store has no hand-overs, or may have held back the new reader. */
+    private boolean endsMinHold(Grant grant) {
+        if (grant.hadMinHold) {
+            return grant.mode == LockMode.READ || !world.setup.has(Handover.class);
+        }
+        return grant.lease.isEmpty()
+                && world.setup.terms().stream()
+                        .anyMatch(terms ->
+                                grant.end - grant.start <= terms.minHold().toNanos())
+                && world.ledger.grants().stream()
+                        .anyMatch(other -> other.hadMinHold
+                                && other.slot.equals(grant.slot)
+                                && other.manager.equals(grant.manager));
     }
 
     private void require(boolean condition, String violation) {

@@ -80,7 +80,7 @@ record Setup(
                 load,
                 dice.between(1, 3),
                 dice.between(1, 4),
-                dice.millis(1, 1, 3),
+                load == Crowd.Load.MANY_LEASES ? Duration.ofMillis(5) : dice.millis(1, 1, 3),
                 dice.millis(500, 2_000),
                 dice.millis(0, 50, 10_000),
                 dice.oneIn(3) || hasCrowd ? List.of() : dice.someOf(List.of(Fault.values())),

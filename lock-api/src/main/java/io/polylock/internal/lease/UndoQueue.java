@@ -96,7 +96,7 @@ public final class UndoQueue {
 
     private Entry newEntry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
         String server = sender.store().serverOf(request.name());
-        return new Entry(slot, request.withAnswerWithin(answerWithin), server, nextOwner, urgency, clock.nanoTime());
+        return new Entry(slot, request, server, nextOwner, urgency, clock.nanoTime());
     }
 
     private void start(Entry entry) {
@@ -170,11 +170,16 @@ public final class UndoQueue {
         }
     }
 
-    /** Returns whether a request that excludes a lease of this slot may hold its lock, because its undo has had no answer. */
+    /** Returns whether a request that excludes a lease of this slot may hold its lock, and the store keeps its undo from ending. */
     public boolean mayHold(Slot slot) {
-        return hasEntry(
-                slot.storedName(),
-                entry -> entry.urgency != Urgency.RELEASED_ONCE && !(slot.isRead() && entry.slot.isRead()));
+        return hasEntry(slot.storedName(), entry -> isStuck(entry) && !(slot.isRead() && entry.slot.isRead()));
+    }
+
+    /** A healthy store also leaves the last request of a wait without an answer, but then it answers the undo soon. */
+    private boolean isStuck(Entry entry) {
+        long unansweredNanos = entry.request.answerWithin().toNanos() + clock.nanoTime() - entry.startNanos;
+        return entry.urgency != Urgency.RELEASED_ONCE
+                && (entry.hasFailed() || unansweredNanos >= answerWithin.toNanos() / 2);
     }
 
     /** Returns whether the exclusive holder of a lock is a request that is being undone. */
@@ -305,7 +310,7 @@ public final class UndoQueue {
         private volatile Optional<LockRequest> nextOwner;
         private volatile Urgency urgency;
         private long firstSentNanos;
-        private Duration backoff = Duration.ZERO;
+        private volatile Duration backoff = Duration.ZERO;
 
         Entry(
                 Slot slot,
@@ -320,6 +325,10 @@ public final class UndoQueue {
             this.request = request;
             this.nextOwner = nextOwner;
             this.startNanos = startNanos;
+        }
+
+        boolean hasFailed() {
+            return !backoff.isZero();
         }
 
         Stream<LockRequest> owners() {
