@@ -12,7 +12,6 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.Fencing;
@@ -321,9 +320,7 @@ abstract class AsyncRequestRules extends WaitingRuleGroup {
     void arq7_acquiresStarveNoHolder() {
         LockBackend backend = environment().backend();
         AsyncRequests async = async(backend);
-        if (leaseKind().mode() == LockMode.READ) {
-            environment().requireReadersByMode(backend);
-        }
+        requireSharedRequestsForLeaseKind(backend);
         LockRequest first = newRequest();
         LockRequest second = newRequest();
         List.of(first, second).forEach(holder -> assertGranted(backend.tryAcquire(holder)));

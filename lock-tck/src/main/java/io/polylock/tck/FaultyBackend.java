@@ -121,6 +121,7 @@ final class FaultyBackend implements LockBackend {
     private final List<ReleaseSignals.SignalListener> allListeners = new CopyOnWriteArrayList<>();
 
     private final AtomicLong longestRoundTripNanos = new AtomicLong();
+    private volatile Optional<LockName> lastAnswered = Optional.empty();
     private volatile boolean timedOut;
     private volatile boolean answeredSinceTimeout = true;
     private volatile Optional<LockBackendException> promptFailure = Optional.empty();
@@ -161,7 +162,7 @@ final class FaultyBackend implements LockBackend {
         long sent = time.nanos();
         try {
             T answer = operation.apply(request);
-            recordAnswer(sent);
+            recordAnswer(request, sent);
             return answer;
         } catch (LockBackendException failure) {
             recordFailure(request, sent, failure);
@@ -169,7 +170,8 @@ final class FaultyBackend implements LockBackend {
         }
     }
 
-    private void recordAnswer(long sent) {
+    private void recordAnswer(LockRequest request, long sent) {
+        lastAnswered = Optional.of(request.name());
         longestRoundTripNanos.accumulateAndGet(time.nanos() - sent, Math::max);
         answeredSinceTimeout = true;
     }
@@ -183,6 +185,11 @@ final class FaultyBackend implements LockBackend {
             // other failures may come from a connection that a timeout has broken
             promptFailure = Optional.of(failure);
         }
+    }
+
+    /** Returns the name in the last acquire request that the store has answered. For a permit, that is the name of its slot. */
+    String lastAnsweredName() {
+        return lastAnswered.orElseThrow().value();
     }
 
     /** Returns the duration of the slowest acquire request that was answered. */
@@ -407,7 +414,7 @@ final class FaultyBackend implements LockBackend {
                 long sent = time.nanos();
                 return feature.tryAcquire(request).whenComplete((answer, failure) -> {
                     if (failure == null) {
-                        recordAnswer(sent);
+                        recordAnswer(request, sent);
                     } else if (unwrap(failure) instanceof LockBackendException ofStore) {
                         recordFailure(request, sent, ofStore);
                     }

@@ -184,6 +184,33 @@ abstract class LifeCycleRules extends RuleGroup {
     }
 
     @Test
+    @OnEveryKindOfLease
+    @DisplayName("LIF-8 MUST release a lock whose grant arrives for a future while the manager closes")
+    void lif8_closingReleasesALateGrant() {
+        FaultyBackend backend = clientForLeaseKind();
+        LockBackend other = environment().backend();
+        LockManager manager = environment().manager(backend);
+        DistributedLock lock = leaseKind()
+                .of(environment().lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL));
+        HeldGrants grants = HeldGrants.after(0, time());
+        backend.onAcquire = grants;
+        CompletableFuture<Lease> future = lock.acquireAsync(Duration.ofMinutes(10));
+        WorkerThread<Void> closer;
+        try {
+            time().eventually("the store grants the lock", TestTime.TIMEOUT, () -> grants.count() > 0);
+            closer = close(manager);
+            time().elapse(Duration.ofMillis(100)); // enough time for a manager that does not wait to close its backend
+        } finally {
+            grants.letGo();
+        }
+
+        threads().join(closer, TestTime.TIMEOUT.multipliedBy(2));
+        assertInstanceOf(IllegalStateException.class, threads().failure(future, TestTime.TIMEOUT));
+        time().eventually("the lock is released", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, backend.lastAnsweredName()));
+    }
+
+    @Test
     @DisplayName("LIF-7 MUST keep nothing in memory about a lock that nobody holds and for which no call waits")
     void lif7_namesDoNotPileUp() throws Exception {
         int names = 300;

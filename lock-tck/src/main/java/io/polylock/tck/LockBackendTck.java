@@ -370,6 +370,14 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @DisplayName("Capacity and isolation")
+    class Capacity extends CapacityRules {
+        Capacity() {
+            super(LockBackendTck.this::environment);
+        }
+    }
+
+    @Nested
     @DisplayName("Leaders")
     class Leaders extends LeaderRules {
         Leaders() {

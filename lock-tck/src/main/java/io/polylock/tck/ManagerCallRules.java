@@ -15,6 +15,7 @@ import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.ThreadLocks;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -222,15 +223,25 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
     }
 
     @Test
+    @OnEveryKindOfLease
     @DisplayName(
-            "MIN-2 MUST NOT free a lock before the end of its minimum hold when the manager closes, and MUST NOT wait for that end")
+            "MIN-2 MUST NOT free a lock before the end of its minimum hold when the manager closes, and MUST NOT wait for that end; if the backend has hand-overs, the lock is free then, whatever its TTL")
     void min2_closingKeepsTheMinimumHold() throws Exception {
+        assertClosingKeepsMinimumHold(time().ttl());
+        if (environment().backend().feature(Handover.class).isPresent()) {
+            assertClosingKeepsMinimumHold(TestTime.LONGER_TTL);
+        }
+    }
+
+    private void assertClosingKeepsMinimumHold(Duration ttl) throws InterruptedException {
         LockBackend other = environment().backend();
         Duration minHold = time().ttl().multipliedBy(3).dividedBy(2);
-        LockManager manager = environment().manager();
-        DistributedLock lock = environment()
-                .lockWithoutRenewal(manager, environment().newLockName(), time().ttl())
-                .withMinHold(minHold);
+        FaultyBackend backend = clientForLeaseKind();
+        LockManager manager = environment().manager(backend);
+        DistributedLock lock = leaseKind()
+                .of(environment()
+                        .lockWithoutRenewal(manager, environment().newLockName(), ttl)
+                        .withMinHold(minHold));
         long start = time().nanos();
         leases().close(acquireWithin(minHold, lock));
         long closing = time().nanos();
@@ -246,11 +257,11 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
         time().assertInTime(
                         time().since(closing).compareTo(minHold.dividedBy(2)) < 0,
                         "close() waited for the end of the minimum hold");
-        LockRequest probe = environment().request(lock.name(), TestTime.LONG_TTL);
+        LockRequest probe = environment().request(backend.lastAnsweredName(), TestTime.LONG_TTL);
         boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
         assertFalse(free, "closing the manager freed the lock");
-        time().eventually("the stored lock ends by its TTL", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, lock.name()));
+        time().eventually("the stored lock ends with its minimum hold", TestTime.TIMEOUT, () -> environment()
+                .isFree(other, probe.name().value()));
     }
 
     @Test

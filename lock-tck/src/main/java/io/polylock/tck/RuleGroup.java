@@ -115,6 +115,13 @@ abstract class RuleGroup {
         return backend;
     }
 
+    /** Skips the variant of the rule if the batches and asynchronous requests of the backend do not serve its kind of lease. */
+    void requireSharedRequestsForLeaseKind(LockBackend backend) {
+        if (leaseKind().mode() == LockMode.READ) {
+            environment().requireReadersByMode(backend);
+        }
+    }
+
     /** Waits for a stage that the time limit of a request ends. */
     <T> T answer(CompletionStage<T> stage) {
         return threads().join(stage.toCompletableFuture(), TestTime.TIMEOUT.multipliedBy(2));

@@ -404,6 +404,30 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         }
     }
 
+    @Test
+    @ManagerRule
+    @OnEveryKindOfCall
+    @DisplayName(
+            "FLT-16 MUST report an unknown outcome, and not a contended lock, while its own earlier request may hold the lock and the undo has no answer")
+    void flt16_itsOwnGrantIsNoContention() throws Exception {
+        FaultyBackend backend = environment().faultyBackend();
+        DistributedLock lock = environment()
+                .lockWithoutRenewal(
+                        environment().manager(backend), environment().newLockName(), TestTime.LONG_TTL);
+        backend.onAcquire = losingReplies(1);
+        backend.onRelease = FaultyBackend.Fault.UNREACHABLE;
+        assertUnknown(assertThrows(LockBackendException.class, lock::tryAcquire));
+
+        assertUnknown(assertThrows(LockBackendException.class, lock::tryAcquire, "a second attempt"));
+        for (Duration wait : List.of(Duration.ZERO, TestTime.SHORT_WAIT)) {
+            Throwable end = threads().failure(callKind().acquire(lock, wait, threads()), TestTime.TIMEOUT);
+            assertInstanceOf(LockBackendException.class, end, "the end of a wait of " + wait);
+        }
+
+        backend.onRelease = FaultyBackend.Fault.NONE;
+        answer(callKind().acquire(lock, TestTime.LONG_TTL, threads())).close();
+    }
+
     private static void assertRefused(Executable request, String what) {
         assertEquals(
                 Outcome.REFUSED,

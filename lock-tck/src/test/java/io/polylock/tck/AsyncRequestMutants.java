@@ -242,6 +242,8 @@ final class AsyncRequestMutants {
                         KeepingBackend::new),
                 Mutant.ofBackend(
                         "AR17", "keeps the lock of asynchronous work that was cancelled", "CAL-2", KeepingBackend::new),
+                Mutant.ofBackend(
+                        "AR20", "keeps a lock that is granted while the manager closes", "LIF-8", KeepingBackend::new),
                 Mutant.ofBackend("AR18", "does not release several locks", "MUL-1", KeepingBackend::new));
     }
 

@@ -57,6 +57,16 @@ final class EngineMutants {
                             }
                         }),
                 betweenEngineAndBackend(
+                        "M16b",
+                        "takes an undo without an answer for done",
+                        "FLT-16",
+                        backend -> new FailureMappingBackend(backend) {
+                            @Override
+                            Ownership releaseFailed(LockBackendException failure) {
+                                return Ownership.HELD;
+                            }
+                        }),
+                betweenEngineAndBackend(
                         "M17",
                         "does not undo requests with an unknown outcome",
                         "FLT-2",

@@ -49,16 +49,14 @@ final class LifeCycleMutants {
                         backend -> new DelegatingBackend(backend) {
                             @Override
                             public Ownership release(LockRequest request) {
-                                return Thread.currentThread().getName().contains("-head-")
-                                        ? Ownership.HELD
-                                        : super.release(request);
+                                return Ownership.HELD;
                             }
                         }),
                 lanes(
                         "A03",
                         "completes futures on the thread that releases the lock",
                         "ASY-3",
-                        Set.of("completion", "head", "step"),
+                        Set.of("completion", "request", "step"),
                         (lane, store) -> Runnable::run),
                 workers(
                         "F089",
@@ -142,7 +140,7 @@ final class LifeCycleMutants {
                         "F094",
                         "leaves threads of waiting futures running",
                         "LIF-6",
-                        Set.of("head", "step"),
+                        Set.of("request", "step"),
                         (lane, store) -> task -> {
                             lane.execute(task);
                             leaveThreadRunning();

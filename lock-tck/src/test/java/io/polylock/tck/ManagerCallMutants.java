@@ -8,7 +8,6 @@ import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
@@ -55,9 +54,11 @@ final class ManagerCallMutants {
                         "acquires several locks in another order than other managers",
                         "MUL-2",
                         (backend, options, store) -> LockManager.of(
-                                store.shared.putIfAbsent("first manager", true) == null
-                                        ? DelegatingBackend.without(backend, List.of(AsyncRequests.class))
-                                        : new RenamingBackend(backend, ManagerCallMutants::exchanged),
+                                secondLockLater(
+                                        store.shared.putIfAbsent("first manager", true) == null
+                                                ? backend
+                                                : new RenamingBackend(backend, ManagerCallMutants::exchanged),
+                                        store),
                                 options)),
                 betweenEngineAndBackend(
                         "C10",
@@ -113,6 +114,11 @@ final class ManagerCallMutants {
                                     }
                                 },
                                 options)),
+                betweenEngineAndBackend(
+                        "C06b",
+                        "leaves a lock with a minimum hold to its TTL when it is closed",
+                        "MIN-2",
+                        backend -> backend),
                 betweenEngineAndBackend(
                         "C07",
                         "does not free the lock of a thread with the last unlock",
@@ -197,6 +203,19 @@ final class ManagerCallMutants {
         final void releaseAll() {
             granted.values().forEach(correct::release);
         }
+    }
+
+    /** Decides the race between the requests of two rounds: each manager gets its first lock. */
+    private static LockBackend secondLockLater(LockBackend backend, SimulatedStore store) {
+        return new DelegatingBackend(backend) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                if (request.name().value().endsWith("/2")) {
+                    store.pass(Duration.ofMillis(5));
+                }
+                return super.tryAcquire(request);
+            }
+        };
     }
 
     /** An inspection that takes the lock for a moment. */

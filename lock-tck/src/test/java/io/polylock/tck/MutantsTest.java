@@ -51,6 +51,7 @@ class MutantsTest {
                         PermitMutants.all(),
                         ReadWriteMutants.all(),
                         ReadModeMutants.all(),
+                        CapacityMutants.all(),
                         LeaderMutants.all(),
                         FaultMutants.all())
                 .flatMap(List::stream);

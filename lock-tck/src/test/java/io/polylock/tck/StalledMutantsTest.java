@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StalledMutantsTest {
 
     /** Defects whose only effect is late background work, which a stall also causes. */
-    private static final Set<String> ONLY_LATE = Set.of("LM2", "M51", "M53", "M55", "RW73");
+    private static final Set<String> ONLY_LATE = Set.of("CP23", "LM2", "M51", "M53", "M55", "RW73");
 
     /** Defects of the manager that have no effect after a stall, such as a deadlock of two calls. None is about safety. */
     private static final Set<String> NEUTRALISED = Set.of("A04", "C02", "F065", "M73");
