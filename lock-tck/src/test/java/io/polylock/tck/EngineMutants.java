@@ -57,7 +57,7 @@ final class EngineMutants {
                             }
                         }),
                 betweenEngineAndBackend(
-                        "M16b",
+                        "M16u",
                         "takes an undo without an answer for done",
                         "FLT-16",
                         backend -> new FailureMappingBackend(backend) {
