@@ -6,7 +6,6 @@ import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.LockOptions.Renewal;
 import io.polylock.spi.LockName;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +76,7 @@ public final class DistributedLock {
     /**
      * Returns this lock with a minimum hold, for jobs that must run only once although the clocks of the machines differ.
      * If a lease is released earlier, it is no longer renewed, and the manager frees the lock when the minimum hold is
-     * over. Closing the manager does not wait for that: the store then frees the lock at the end of the TTL.
+     * over. Closing the manager does not wait for that: it lets the store end the minimum hold, or else the TTL.
      *
      * @param shortest the minimum hold, counted from the acquisition: not negative, at most 365 days, and at most the
      *     maximum hold, which is checked when the lock is used
@@ -127,7 +126,7 @@ public final class DistributedLock {
      */
     public DistributedLock withMode(LockMode mode) {
         LockOptions changed = options.withMode(mode);
-        if (mode == LockMode.READ && engine.feature(ReadLeases.class).isEmpty()) {
+        if (mode == LockMode.READ && !engine.hasReadLeases()) {
             throw new UnsupportedOperationException("readers cannot share lock '" + name
                     + "', because this backend does not have the feature ReadLeases;"
                     + " use the mode WRITE, or a store with read-write locks, which a quorum is not");
@@ -174,7 +173,7 @@ public final class DistributedLock {
      *
      * @return the lease; empty if another owner holds the lock
      * @throws LockBackendException if the store did not answer, refused the request, or answered too late; a lock that
-     *     it may have granted is released in the background
+     *     it may have granted is released in the background. Also if such an earlier request may be the holder
      * @throws InterruptedException if the thread was interrupted
      * @throws IllegalArgumentException if the options of the lock contradict each other
      * @throws IllegalStateException if the manager is closed

@@ -3,14 +3,11 @@ package io.polylock.internal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
-import io.polylock.internal.lease.LeaseServices;
 import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.lease.UndoQueue;
 import io.polylock.internal.lease.Validity;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
@@ -18,7 +15,6 @@ import io.polylock.internal.queue.AttemptResult.Obstacle;
 import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -33,26 +29,7 @@ import java.util.function.Function;
  * Sends one acquire request and turns the answer into a lease, a contended result or a failure. Each request has its
  * own owner token, so that a late request or undo cannot affect another one. Thread-safe.
  */
-final class AcquireAttempt {
-
-    private final LeaseServices leaseServices;
-    private final LockClock clock;
-    private final EngineSettings engineSettings;
-    private final UndoQueue undoQueue;
-    private final LeaseFactory leaseFactory;
-    private final ActiveLease.Releaser releaser;
-    private final String label;
-
-    AcquireAttempt(
-            EngineContext engineContext, LeaseFactory leaseFactory, ActiveLease.Releaser releaser, String label) {
-        this.leaseServices = engineContext.leaseServices();
-        this.clock = engineContext.clock();
-        this.engineSettings = engineContext.engineSettings();
-        this.undoQueue = engineContext.undoQueue();
-        this.leaseFactory = leaseFactory;
-        this.releaser = releaser;
-        this.label = label;
-    }
+record AcquireAttempt(EngineContext context, LeaseFactory leaseFactory, ActiveLease.Releaser releaser, String label) {
 
     /** @param timeLimit the time for the answer, which is shortened to the TTL if that is less */
     PendingAttempt start(
@@ -62,7 +39,7 @@ final class AcquireAttempt {
         LockRequest request = new LockRequest(slot.storedName(), OwnerToken.random(), label, ttl, requestTimeLimit)
                 .withMode(slot.mode());
         Obstacle obstacle = obstacle(slot);
-        Validity validity = Validity.startingNow(clock, ttl, engineSettings);
+        Validity validity = Validity.startingNow(context.clock(), ttl, context.engineSettings());
         CompletableFuture<Acquisition> answer = sender.tryAcquire(slot, request);
         Function<OptionalLong, AttemptResult> toLease = token -> leaseFactory.create(
                 new Grant(slot, request, token, validity), options, attemptContext, releaser, sender);
@@ -71,7 +48,7 @@ final class AcquireAttempt {
 
     /** What will hold a slot if the next request finds it taken. An undo that is answered later may come too late for that request. */
     Obstacle obstacle(Slot slot) {
-        return undoQueue.mayHold(slot) ? Obstacle.OWN_REQUEST : Obstacle.OTHER_OWNER;
+        return context.undoQueue().mayHold(slot) ? Obstacle.OWN_REQUEST : Obstacle.OTHER_OWNER;
     }
 
     private AttemptResult finish(
@@ -94,12 +71,12 @@ final class AcquireAttempt {
                     new LockBackendException(
                             Outcome.UNKNOWN, "the backend failed during the request for lock '" + name + "'", e));
         } catch (Error e) {
-            undoQueue.addAttempt(slot, request);
+            context.undoQueue().addAttempt(slot, request);
             throw e;
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             if (Thread.currentThread().isInterrupted()) {
-                var unused = leaseFactory.releaseOrUndo(leaseServices.sender(), slot, request);
+                var unused = leaseFactory.releaseOrUndo(context.leaseServices().sender(), slot, request);
                 throwIfInterrupted(name);
             }
             return toLease.apply(granted.fencingToken());
@@ -112,8 +89,8 @@ final class AcquireAttempt {
 
     private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)
             throws InterruptedException {
-        if (leaseServices.mayHaveBeenApplied(failure)) {
-            undoQueue.addAttempt(slot, request);
+        if (context.leaseServices().mayHaveBeenApplied(failure)) {
+            context.undoQueue().addAttempt(slot, request);
         }
         if (Thread.interrupted()) {
             InterruptedException interrupted = interrupted(slot.lockName());

@@ -126,8 +126,8 @@ final class AcquireLoop implements AcquireSteps {
     }
 
     @Override
-    public Slot nextSlot() {
-        return waiter.slot();
+    public Optional<Slot> nextSlot() {
+        return Optional.of(waiter.slot());
     }
 
     @Override

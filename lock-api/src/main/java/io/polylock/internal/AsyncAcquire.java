@@ -83,8 +83,15 @@ final class AsyncAcquire {
 
     private void wakeUp() {
         if (wakeUps.getAndIncrement() == 0) {
-            lane.limiter().execute(steps.nextSlot(), this::startRun);
+            queueRun();
         }
+    }
+
+    private void queueRun() {
+        steps.nextSlot().ifPresentOrElse(slot -> lane.limiter().execute(slot, this::startRun), () -> lane.threads()
+                .execute(() -> {
+                    var unused = startRun();
+                }));
     }
 
     /** The future completes at the next pause. Until then, the call keeps its place in the limiter. */
@@ -102,7 +109,7 @@ final class AsyncAcquire {
             activityEnded();
             // A wake-up that arrived during the run may have a cause that the run has missed.
             if (wakeUps.addAndGet(-seen) > 0 && !ended.get()) {
-                lane.limiter().execute(steps.nextSlot(), this::startRun);
+                queueRun();
             }
         });
     }

@@ -38,6 +38,7 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
@@ -291,7 +292,7 @@ public final class Engine {
     public void ping(Duration timeLimit) {
         Checks.answerWithin(timeLimit);
         managerLifecycle.requireOpen();
-        Optional<Inspection> inspection = feature(Inspection.class);
+        Optional<Inspection> inspection = backend.feature(Inspection.class);
         if (inspection.isPresent()) {
             inspection.get().inspect(PING, timeLimit);
         } else {
@@ -309,7 +310,7 @@ public final class Engine {
 
     private Inspection inspection() {
         managerLifecycle.requireOpen();
-        return feature(Inspection.class)
+        return backend.feature(Inspection.class)
                 .orElseThrow(() -> new UnsupportedOperationException(
                         "this backend cannot show or revoke locks, because it does not have the feature Inspection"));
     }
@@ -318,9 +319,13 @@ public final class Engine {
         return new LockHolder(name.value(), holder.label(), holder.remaining(), holder.fencingToken());
     }
 
+    public boolean hasReadLeases() {
+        return backend.feature(ReadLeases.class).isPresent();
+    }
+
     /** Returns a feature of the backend whose operations check their arguments. */
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return backend.feature(type).map(feature -> type.cast(CheckedFeatures.of(type, feature)));
+        return backend.feature(type).map(feature -> CheckedFeatures.of(type, feature));
     }
 
     /** Stops the candidates, waits for open leases and running calls, and then ends all threads and the backend. */

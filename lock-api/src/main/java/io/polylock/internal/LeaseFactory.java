@@ -6,20 +6,15 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.Uninterruptibles;
-import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lease.LeaseServices;
-import io.polylock.internal.lease.RenewalScheduler;
 import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.lease.UndoQueue;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
@@ -28,25 +23,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates leases from grants, and releases grants that cannot be used. Thread-safe. */
-final class LeaseFactory {
-
-    private final LockClock clock;
-    private final EventPublisher eventPublisher;
-    private final RenewalScheduler renewalScheduler;
-    private final UndoQueue undoQueue;
-    private final LeaseServices leaseServices;
-    private final ManagerLifecycle managerLifecycle;
-    private final WaitQueues waitQueues;
-
-    LeaseFactory(EngineContext engineContext, ManagerLifecycle managerLifecycle, WaitQueues waitQueues) {
-        this.clock = engineContext.clock();
-        this.eventPublisher = engineContext.eventPublisher();
-        this.renewalScheduler = engineContext.renewalScheduler();
-        this.undoQueue = engineContext.undoQueue();
-        this.leaseServices = engineContext.leaseServices();
-        this.managerLifecycle = managerLifecycle;
-        this.waitQueues = waitQueues;
-    }
+record LeaseFactory(EngineContext context, ManagerLifecycle managerLifecycle, WaitQueues waitQueues) {
 
     /**
      * Creates a lease and starts its renewals. The result is a failure if the grant came too late, and the lock is
@@ -64,7 +41,8 @@ final class LeaseFactory {
             RequestSender sender) {
         Slot slot = grant.slot();
         LockRequest request = grant.request();
-        ActiveLease lease = new ActiveLease(leaseServices, grant, options, attemptContext.handoverSeries(), releaser);
+        ActiveLease lease =
+                new ActiveLease(context.leaseServices(), grant, options, attemptContext.handoverSeries(), releaser);
         Duration remaining = lease.remaining();
         if (remaining.isZero() || remaining.compareTo(options.minValidity()) < 0) {
             var unused = releaseOrUndo(sender, slot, request);
@@ -85,15 +63,20 @@ final class LeaseFactory {
             callStart = attemptContext.recipient().claim();
             // Published before the timers start, so that listeners do not get the event about a loss first.
             if (callStart.isPresent()) {
-                long waitedNanos = clock.nanoTime() - callStart.getAsLong();
-                eventPublisher.acquired(
-                        slot.lockName(), waitedNanos, attemptContext.wokenBy(), grant.fencingToken(), lease.id());
+                long waitedNanos = context.clock().nanoTime() - callStart.getAsLong();
+                context.eventPublisher()
+                        .acquired(
+                                slot.lockName(),
+                                waitedNanos,
+                                attemptContext.wokenBy(),
+                                grant.fencingToken(),
+                                lease.id());
             } else {
                 lease.hideFromListeners();
             }
             lease.scheduleExpiry();
             if (options.renewal() == LockOptions.Renewal.AUTOMATIC) {
-                renewalScheduler.schedule(lease);
+                context.renewalScheduler().schedule(lease);
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
@@ -107,7 +90,7 @@ final class LeaseFactory {
 
     /** Releases a lock that has no lease, and repeats the release in the background if it fails. A closing manager waits for it. */
     CompletableFuture<?> releaseOrUndo(RequestSender sender, Slot slot, LockRequest request) {
-        LockRequest release = request.withAnswerWithin(leaseServices.answerWithin());
+        LockRequest release = request.withAnswerWithin(context.answerWithin());
         CompletableFuture<Ownership> ended = Futures.started(
                         () -> Uninterruptibles.call(() -> sender.release(slot, release))
                                 .orElseThrow())
@@ -116,7 +99,7 @@ final class LeaseFactory {
                             Level.DEBUG,
                             () -> "releasing lock '" + request.name() + "' failed; it is repeated",
                             failure);
-                    undoQueue.addGrant(slot, request);
+                    context.undoQueue().addGrant(slot, request);
                     return Ownership.ABSENT;
                 });
         managerLifecycle.track(ended);

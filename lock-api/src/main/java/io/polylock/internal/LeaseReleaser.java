@@ -3,12 +3,9 @@ package io.polylock.internal;
 
 import io.polylock.LockEvent.WokenBy;
 import io.polylock.ReleaseOutcome;
-import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
-import io.polylock.internal.lease.LeaseServices;
 import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.lease.UndoQueue;
 import io.polylock.internal.lease.Validity;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
@@ -17,7 +14,6 @@ import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Handover;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
@@ -41,11 +37,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class LeaseReleaser implements ActiveLease.Releaser {
 
-    private final LeaseServices leaseServices;
-    private final LockClock clock;
-    private final EngineSettings engineSettings;
-    private final UndoQueue undoQueue;
-    private final Duration answerWithin;
+    private final EngineContext context;
     private final ManagerLifecycle managerLifecycle;
     private final WaitQueues waitQueues;
     private final LeaseFactory leaseFactory;
@@ -58,11 +50,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
             ManagerLifecycle managerLifecycle,
             WaitQueues waitQueues,
             LeaseFactory leaseFactory) {
-        this.leaseServices = engineContext.leaseServices();
-        this.clock = engineContext.clock();
-        this.engineSettings = engineContext.engineSettings();
-        this.undoQueue = engineContext.undoQueue();
-        this.answerWithin = engineContext.answerWithin();
+        this.context = engineContext;
         this.managerLifecycle = managerLifecycle;
         this.waitQueues = waitQueues;
         this.leaseFactory = leaseFactory;
@@ -77,7 +65,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
                 handover.isPresent() && lease.canBeHandedOver() ? waitQueues.startHandover(lease) : Optional.empty();
         return nextWaiter.isPresent()
                 ? sender.call(lease.slot(), () -> handOver(handover.get(), lease, nextWaiter.get()))
-                : sender.release(lease.slot(), lease.request().withAnswerWithin(answerWithin));
+                : sender.release(lease.slot(), lease.request().withAnswerWithin(context.answerWithin()));
     }
 
     @Override
@@ -88,7 +76,7 @@ final class LeaseReleaser implements ActiveLease.Releaser {
     /** Starts the last requests of a closing manager, for the locks that it would otherwise leave taken. */
     void startLastRequests() {
         postponedReleases.leaveToStore().forEach(managerLifecycle::track);
-        undoQueue.sendAll().forEach(managerLifecycle::track);
+        context.undoQueue().sendAll().forEach(managerLifecycle::track);
     }
 
     @Override
@@ -116,17 +104,17 @@ final class LeaseReleaser implements ActiveLease.Releaser {
 
     private Ownership handOver(Handover store, ActiveLease lease, Waiter nextWaiter) {
         Duration ttl = nextWaiter.options().requestTtl();
-        Duration requestTimeLimit = answerWithin.compareTo(ttl) < 0 ? answerWithin : ttl;
+        Duration requestTimeLimit = context.answerWithin().compareTo(ttl) < 0 ? context.answerWithin() : ttl;
         String label = lease.request().label();
         LockRequest request = new LockRequest(nextWaiter.name(), OwnerToken.random(), label, ttl, requestTimeLimit);
-        Validity validity = Validity.startingNow(clock, ttl, engineSettings);
+        Validity validity = Validity.startingNow(context.clock(), ttl, context.engineSettings());
         Acquisition acquisition;
         try {
             acquisition = store.handOver(lease.request().owner(), request);
         } catch (RuntimeException | Error e) {
             waitQueues.cancelHandover(nextWaiter);
-            if (leaseServices.mayHaveBeenApplied(e)) {
-                undoQueue.addHandover(lease.slot(), lease.request(), request);
+            if (context.leaseServices().mayHaveBeenApplied(e)) {
+                context.undoQueue().addHandover(lease.slot(), lease.request(), request);
             }
             throw e;
         }
@@ -148,7 +136,12 @@ final class LeaseReleaser implements ActiveLease.Releaser {
                 ended.handoverSeries().next(grant.validity().startNanos()));
         AttemptResult result;
         try {
-            result = leaseFactory.create(grant, nextWaiter.options(), attemptContext, this, leaseServices.sender());
+            result = leaseFactory.create(
+                    grant,
+                    nextWaiter.options(),
+                    attemptContext,
+                    this,
+                    context.leaseServices().sender());
         } catch (RuntimeException | Error e) {
             waitQueues.cancelHandover(nextWaiter);
             SafeLog.log(Level.DEBUG, () -> "lock '" + nextWaiter.name() + "' was handed over but could not be used", e);

@@ -28,13 +28,18 @@ final class SingleAttempt implements AcquireSteps {
     /** Set by the first request, or by the timeout that takes its place. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
+    private boolean started;
     private long timeLimitNanos;
+
+    /** The call, or the last answer. The time limit of the next request counts from it, because that may wait for a place. */
+    private long dueNanos;
 
     SingleAttempt(EngineContext context, PermitContext slots, RequestSender sender, Waiter waiter) {
         this.context = context;
         this.waiter = waiter;
         this.search = new SlotSearch(
                 slots, sender, waiter.name(), waiter.options(), waiter.recipient(), () -> timeLimitNanos);
+        this.dueNanos = context.clock().nanoTime();
     }
 
     /** Returns the lease of a search that has ended, or empty if other owners hold the lock. */
@@ -52,17 +57,19 @@ final class SingleAttempt implements AcquireSteps {
     @Override
     public void join() {}
 
-    /** The time limit counts from the call, because an asynchronous one may have waited for a place. */
     @Override
     public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
-        if (timeLimitNanos == 0) {
-            timeLimitNanos = waiter.remainingNanos(context.clock().nanoTime());
-            if (timeLimitNanos <= 0 || !decided.compareAndSet(false, true)) {
+        if (search.pendingAnswer().isEmpty()) {
+            timeLimitNanos = context.answerWithin().toNanos() - (context.clock().nanoTime() - dueNanos);
+            if (timeLimitNanos <= 0 || (!started && !decided.compareAndSet(false, true))) {
                 throw notSent();
             }
+            started = true;
         }
-        return search.advance().map(result -> lease(waiter.name(), result)
-                .orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
+        Optional<AttemptResult> result = search.advance();
+        dueNanos = context.clock().nanoTime();
+        return result.map(
+                last -> lease(waiter.name(), last).orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
     }
 
     @Override
@@ -76,8 +83,8 @@ final class SingleAttempt implements AcquireSteps {
     }
 
     @Override
-    public Slot nextSlot() {
-        return search.nextSlot();
+    public Optional<Slot> nextSlot() {
+        return Optional.of(search.nextSlot());
     }
 
     @Override

@@ -128,7 +128,7 @@ class AcquireAsyncTest {
             var holder = engine.acquireByOtherClient(HOUR);
             CompletableFuture<Lease> future = engine.lock.acquireAsync(HOUR);
             engine.clock.advance(Duration.ofSeconds(1));
-            failing.set("head");
+            failing.set("request");
             assertThat(engine.otherClient.release(holder)).isEqualTo(Ownership.HELD);
             engine.clock.advance(Duration.ZERO);
             failing.set("");

@@ -208,6 +208,49 @@ class CapacityTest {
         assertThat(clock.nanoTime()).isEqualTo(ROUND_TRIP.multipliedBy(8).toNanos());
     }
 
+    @ParameterizedTest
+    @MethodSource("kinds")
+    void roundsOfSeveralLocksWithALockedRowDelayNoOtherLock(LeaseKind kind, CallKind call) {
+        store.unanswered = name -> name.contains("-0");
+        for (String prefix : List.of("healthy/a-", "healthy/b-", "healthy/c-")) {
+            var unused = clock.fork(() -> manager.acquireAll(names(prefix, 256), Duration.ofSeconds(1), kind::of));
+            clock.advance(Duration.ZERO);
+        }
+
+        assertAnotherLockIsNotDelayed(kind, call);
+    }
+
+    @Test
+    void searchesForAPermitEndSoonAfterTheStoreFallsSilent() {
+        for (int i = 0; i < LeaseKind.PERMITS; i++) {
+            fixture.acquire(LeaseKind.PERMIT.of(fixture.manager.lock("healthy/busy")));
+        }
+        var calls = calls(
+                LeaseKind.PERMIT, CallKind.ASYNCHRONOUS, Collections.nCopies(2_000, "healthy/busy"), Duration.ZERO);
+        clock.advance(ROUND_TRIP.multipliedBy(8));
+        store.unanswered = name -> true;
+
+        clock.advance(EngineFixture.TIMEOUT.multipliedBy(2));
+
+        assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void aReaderInALongQueueBlamesNoWriter() {
+        var calls = calls(
+                LeaseKind.READER,
+                CallKind.ASYNCHRONOUS,
+                Collections.nCopies(1_100, "healthy/busy"),
+                Duration.ofMillis(55));
+        clock.advance(Duration.ofSeconds(1));
+
+        assertThat(calls.get(1_099))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("earlier calls in the queue of this lock manager")
+                .withMessageNotContaining("writer");
+    }
+
     @Test
     void severalLocksShareRoundTripsAgainAfterATakenLock() throws Exception {
         fixture.acquire(fixture.manager

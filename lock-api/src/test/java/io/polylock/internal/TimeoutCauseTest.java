@@ -10,6 +10,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.common.Slot;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockName;
@@ -145,6 +146,25 @@ class TimeoutCauseTest {
                 .isInstanceOfSatisfying(LockBackendException.class, failure -> assertThat(failure.outcome())
                         .isEqualTo(Outcome.UNKNOWN));
         assertThatThrownBy(lock::tryAcquire).isInstanceOf(LockBackendException.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCallForAPermitSaysWhetherAllWereTaken(CallKind call) {
+        for (int permit = 1; permit <= LeaseKind.PERMITS; permit++) {
+            LockName slot = Slot.of(new LockName(EngineFixture.NAME), permit).storedName();
+            var unused = fixture.otherClient.tryAcquire(new LockRequest(slot, OwnerToken.random(), "", MINUTE, WAIT));
+        }
+        DistributedLock lock = LeaseKind.PERMIT.of(fixture.lock);
+        assertThat(failureOf(call, lock, Duration.ZERO)).hasMessageEndingWith("; all 8 permits were taken");
+        assertThat(failureOf(call, lock, WAIT)).hasMessageEndingWith("; all 8 permits were taken");
+
+        fixture.backend.onAcquire(step -> {
+            fixture.blockFor(WAIT.dividedBy(2));
+            return step.get();
+        });
+        assertThat(failureOf(call, lock, WAIT))
+                .hasMessageEndingWith("; the wait ended before all permits were asked for");
     }
 
     @Test

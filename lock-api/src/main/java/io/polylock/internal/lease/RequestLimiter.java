@@ -62,9 +62,9 @@ final class RequestLimiter {
         turns.add(share);
     }
 
-    /** Takes a place if one is free now, for a request of the calling thread. */
-    synchronized boolean tryEnter() {
-        boolean isFree = running < limit.getAsInt();
+    /** Takes a place for a request of the calling thread, if more are free now than it has taken. */
+    synchronized boolean tryEnter(int taken) {
+        boolean isFree = taken < limit.getAsInt() - running;
         if (isFree) {
             running++;
         }

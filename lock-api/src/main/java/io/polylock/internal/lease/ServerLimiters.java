@@ -78,12 +78,12 @@ public final class ServerLimiters {
         return started.thenCompose(result -> result);
     }
 
-    /** Takes places for requests of the calling thread, up to the first slot whose server has no free one now. */
+    /** Takes places for requests of the calling thread, up to the first slot that would get more than half of the free ones. */
     public Places tryEnter(List<Slot> slots) {
         Places places = new Places();
         for (Slot slot : slots) {
             RequestLimiter limiter = limiterOf(slot);
-            if (!limiter.tryEnter()) {
+            if (!limiter.tryEnter(places.count())) {
                 break;
             }
             places.taken.add(limiter);

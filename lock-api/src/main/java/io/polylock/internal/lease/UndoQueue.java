@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -198,13 +199,16 @@ public final class UndoQueue {
         }
     }
 
-    /** Sends the releases of all running undos now, because a closing manager cannot wait for their timers. */
+    /** Sends the releases of all running undos now, because a closing manager cannot wait for their timers. Unanswered ones come first. */
     public List<CompletableFuture<Ownership>> sendAll() {
-        List<Entry> running;
+        Map<Boolean, List<Entry>> byAnswer;
         synchronized (entries) {
-            running = List.copyOf(entries.values());
+            byAnswer = entries.values().stream()
+                    .collect(Collectors.partitioningBy(entry -> entry.urgency == Urgency.RELEASED_ONCE));
         }
-        return running.stream()
+        return Stream.of(false, true)
+                .map(byAnswer::get)
+                .flatMap(List::stream)
                 .flatMap(entry ->
                         entry.owners().map(request -> limiters.submit(entry.slot, () -> release(entry, request))))
                 .toList();

@@ -32,9 +32,9 @@ final class PermitCall implements AcquireSteps {
     private final List<Object> queueKey;
     private final SlotSearch search;
     private volatile boolean queued;
+    private volatile Phase phase = Phase.NEW;
 
     // used by the thread that runs the steps
-    private Phase phase = Phase.NEW;
     private long searchStartNanos;
     private boolean finalCheckDone;
     private Duration pauseTime = Duration.ZERO;
@@ -148,8 +148,8 @@ final class PermitCall implements AcquireSteps {
     }
 
     @Override
-    public Slot nextSlot() {
-        return search.nextSlot();
+    public Optional<Slot> nextSlot() {
+        return phase == Phase.WAITING ? Optional.empty() : Optional.of(search.nextSlot());
     }
 
     @Override
@@ -172,8 +172,10 @@ final class PermitCall implements AcquireSteps {
             taken.freeIn().ifPresent(holderTtls::add);
         }
         Optional<Duration> freeIn = holderTtls.stream().min(Comparator.naturalOrder());
+        LockTimeoutException timeout =
+                new LockTimeoutException(waiter.name().value(), waited, freeIn, Optional.empty());
         return TimeoutReason.afterOwnCalls(
-                TimeoutReason.allPermitsTaken(waiter, waited, freeIn), queues.grantsAhead(this));
+                timeout.withReason(SlotSearch.allTaken(waiter.options())), queues.grantsAhead(this));
     }
 
     /** Gives the call its lease. Returns false if the call has ended. */

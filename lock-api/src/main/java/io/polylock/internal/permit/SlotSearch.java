@@ -3,6 +3,7 @@ package io.polylock.internal.permit;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockTimeoutException;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.RequestSender;
@@ -51,6 +52,7 @@ public final class SlotSearch {
     private final BitSet probed = new BitSet();
     private final BitSet taken = new BitSet();
     private final TimeoutReason timeoutReason = new TimeoutReason(); // guarded by this
+    private boolean isComplete; // guarded by this
     private volatile Slot next;
     private volatile boolean asking;
     private Optional<PendingAttempt> pending = Optional.empty();
@@ -132,7 +134,16 @@ public final class SlotSearch {
 
     /** Thread-safe. */
     public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        return timeoutReason.exception(waiter, waited);
+        RuntimeException reason = timeoutReason.exception(waiter, waited, 0);
+        if (options.hasPermits() && reason instanceof LockTimeoutException timeout) {
+            return timeout.withReason(
+                    isComplete ? allTaken(options) : "the wait ended before all permits were asked for");
+        }
+        return reason;
+    }
+
+    static String allTaken(LockOptions options) {
+        return "all " + options.permits() + " permits were taken";
     }
 
     /** Selects the slot of the next request, if there is one and time for it. */
@@ -249,6 +260,7 @@ public final class SlotSearch {
 
     private AttemptResult exhausted() {
         synchronized (this) {
+            isComplete = untried.isEmpty();
             timeoutReason.contended(contended);
         }
         context.eventPublisher().contended(name, contended.freeIn());

@@ -21,8 +21,8 @@ public interface AcquireSteps {
 
     Duration pauseTime();
 
-    /** The slot for which the next run probably sends its request. Called between two runs, on any thread. */
-    Slot nextSlot();
+    /** The slot for which the next run probably sends its request; empty if it sends none. Called between two runs, on any thread. */
+    Optional<Slot> nextSlot();
 
     /**
      * The answer to a request that the last run has sent without blocking. It takes the place of the pause: the next run must follow

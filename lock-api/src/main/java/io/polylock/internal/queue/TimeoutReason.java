@@ -63,6 +63,14 @@ public final class TimeoutReason {
         released();
     }
 
+    /** The lock is open to readers, so earlier answers do not explain why one still waits. A full group stays a likely cause. */
+    void readerGranted() {
+        Obstacle before = obstacle;
+        heldByThisManager();
+        seenHeld = before == Obstacle.READER_LIMIT;
+        obstacle = seenHeld ? before : obstacle;
+    }
+
     /** The lock may have another holder from now on. */
     void released() {
         inspected = false;
@@ -88,9 +96,9 @@ public final class TimeoutReason {
     }
 
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
-    public RuntimeException exception(Waiter waiter, Duration waited) {
+    public RuntimeException exception(Waiter waiter, Duration waited, long grantsAhead) {
         LockName name = waiter.slot().lockName();
-        boolean storeAnswered = seenHeld || waiter.startedLate();
+        boolean storeAnswered = seenHeld || waiter.startedLate() || (grantsAhead > 0 && failure.isEmpty());
         if (!storeAnswered && failure.isPresent() && failureCutShort) {
             return new LockBackendException(
                     failure.get().outcome(),
@@ -115,12 +123,9 @@ public final class TimeoutReason {
     }
 
     private LockTimeoutException timeout(Waiter waiter, Duration waited) {
-        if (waiter.options().hasPermits()) {
-            return allPermitsTaken(waiter, waited, freeIn);
-        }
         String name = waiter.slot().lockName().value();
         LockTimeoutException timeout = new LockTimeoutException(name, waited, freeIn, holderLabel);
-        if (!waiter.slot().isRead()) {
+        if (!waiter.slot().isRead() || !seenHeld) {
             return timeout;
         }
         // In these two cases the time in the answer is not the TTL of a holder.
@@ -132,12 +137,6 @@ public final class TimeoutReason {
             return ofGroup.withReason("a waiting writer held back new readers");
         }
         return holderLabel.isPresent() ? timeout : timeout.withReason("a writer held it or waited for it");
-    }
-
-    /** The timeout of a call for one of several permits. */
-    public static LockTimeoutException allPermitsTaken(Waiter waiter, Duration waited, Optional<Duration> freeIn) {
-        return new LockTimeoutException(waiter.slot().lockName().value(), waited, freeIn, Optional.empty())
-                .withReason("all " + waiter.options().permits() + " permits were taken");
     }
 
     /** Names the queue of the manager if calls have got the lock while this one waited behind them. */

@@ -105,7 +105,7 @@ final class WaitQueue {
         if (waiter.slot().isRead()) {
             headSchedule.readerGranted(now);
             readers.granted(waiter);
-            timeoutReason.heldByThisManager();
+            timeoutReason.readerGranted();
         }
     }
 
@@ -338,7 +338,7 @@ final class WaitQueue {
     }
 
     RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        RuntimeException failure = timeoutReason.exception(waiter, waited);
+        RuntimeException failure = timeoutReason.exception(waiter, waited, grants - waiter.earlierGrants);
         if (failure instanceof LockTimeoutException timeout) {
             boolean isBehindWriter = waiter.slot().isRead() && isWriterFirst();
             return afterOwnCalls(

@@ -96,6 +96,12 @@ final class Main implements Callable<Integer> {
                     "Instead of the workloads, count the requests of permits on Redis, beside Redisson's semaphore.")
     private boolean permits;
 
+    @Option(
+            names = "--calls",
+            description =
+                    "Instead of the workloads, measure the time and the memory for each of many calls and leases on Redis.")
+    private boolean calls;
+
     /**
      * Runs the command and exits.
      *
@@ -113,6 +119,10 @@ final class Main implements Callable<Integer> {
         PrintWriter print = Objects.requireNonNull(spec).commandLine().getOut();
         if (permits) {
             PermitRequests.compare(print);
+            return 0;
+        }
+        if (calls) {
+            CallCosts.measure(print);
             return 0;
         }
         Plan plan = plan();
