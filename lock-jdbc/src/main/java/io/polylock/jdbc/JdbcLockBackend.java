@@ -5,27 +5,23 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.DetectingBackend;
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.SqlBackend;
+import io.polylock.jdbc.internal.Target;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.HostList;
 import io.polylock.jdbc.internal.table.LockTable;
-import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import javax.sql.DataSource;
 
 /**
@@ -39,13 +35,13 @@ import javax.sql.DataSource;
 public final class JdbcLockBackend implements LockBackend {
 
     private final TableSettings settings;
-    private final Function<TableSettings, TableBackend> backends;
-    private final TableBackend backend;
+    private final Target target;
+    private final SqlBackend backend;
 
-    JdbcLockBackend(TableSettings settings, Function<TableSettings, TableBackend> backends) {
+    JdbcLockBackend(TableSettings settings, Target target) {
         this.settings = settings;
-        this.backends = backends;
-        this.backend = backends.apply(settings);
+        this.target = target;
+        this.backend = new SqlBackend(this, target, settings);
     }
 
     /**
@@ -84,12 +80,8 @@ public final class JdbcLockBackend implements LockBackend {
                     Level.INFO,
                     "waiting calls poll for their locks: the pool has one connection, so none is left for release signals");
         }
-        return new JdbcLockBackend(TableSettings.of(table), settings -> {
-            Function<Product, TableBackend> backends =
-                    product -> product.backend(connections, settings, product.title() + source);
-            return known.map(backends)
-                    .orElseGet(() -> new DetectingBackend(connections, table, "the database" + source, backends));
-        });
+        return new JdbcLockBackend(
+                TableSettings.of(table), new Target(connections, known, product -> product + source));
     }
 
     /** Replaces a pool whose driver would choose a host for each connection. */
@@ -116,7 +108,7 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public JdbcLockBackend withRetention(Duration retention) {
-        return new JdbcLockBackend(settings.withRetention(new Retention(retention)), backends);
+        return new JdbcLockBackend(settings.withRetention(new Retention(retention)), target);
     }
 
     /**
@@ -128,7 +120,7 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public JdbcLockBackend withPollInterval(Duration interval) {
-        return new JdbcLockBackend(settings.withPollInterval(interval), backends);
+        return new JdbcLockBackend(settings.withPollInterval(interval), target);
     }
 
     /**
@@ -162,10 +154,7 @@ public final class JdbcLockBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        if (type == ReadLeases.class) {
-            return Optional.of(type.cast(ReadLeases.of(this, backend::holdBackReaders)));
-        }
-        return type == AsyncRequests.class ? Optional.of(type.cast(new Async())) : backend.feature(type);
+        return backend.feature(type);
     }
 
     @Override
@@ -176,23 +165,5 @@ public final class JdbcLockBackend implements LockBackend {
     @Override
     public String toString() {
         return backend.toString();
-    }
-
-    private final class Async implements AsyncRequests {
-
-        @Override
-        public LockBackend backend() {
-            return JdbcLockBackend.this;
-        }
-
-        @Override
-        public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
-            return backend.tryAcquireAsync(request);
-        }
-
-        @Override
-        public CompletionStage<Ownership> release(LockRequest request) {
-            return backend.releaseAsync(request);
-        }
     }
 }

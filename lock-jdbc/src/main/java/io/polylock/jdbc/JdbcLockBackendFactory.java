@@ -2,12 +2,14 @@
 package io.polylock.jdbc;
 
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.Target;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -47,8 +49,8 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
         TableSettings urlSettings = parsed.common().settings();
         boolean createsTable = parsed.common().createsTable();
         ConnectionSource connections = ConnectionSource.openPool(parsed.pool());
-        JdbcLockBackend backend =
-                new JdbcLockBackend(urlSettings, settings -> product.backend(connections, settings, parsed.server()));
+        JdbcLockBackend backend = new JdbcLockBackend(
+                urlSettings, new Target(connections, Optional.of(product), title -> parsed.server()));
         if (createsTable) {
             createTable(backend);
         }

@@ -3,6 +3,7 @@ package io.polylock.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.Target;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.PoolState;
 import io.polylock.jdbc.internal.table.LockTable;
@@ -30,6 +31,6 @@ public final class Internals {
         ConnectionSource connections = asOwn(pool);
         return new JdbcLockBackend(
                 TableSettings.of(LockTable.of("polylock")),
-                settings -> product.backend(connections, settings, product.title()));
+                new Target(connections, Optional.of(product), title -> title));
     }
 }

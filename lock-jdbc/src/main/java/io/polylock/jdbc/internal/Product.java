@@ -2,17 +2,14 @@
 package io.polylock.jdbc.internal;
 
 import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.connection.UrlSyntax;
 import io.polylock.jdbc.internal.mysql.MySqlDatabase;
-import io.polylock.jdbc.internal.mysql.MySqlSession;
 import io.polylock.jdbc.internal.mysql.MySqlUrl;
 import io.polylock.jdbc.internal.postgresql.PostgresDatabase;
-import io.polylock.jdbc.internal.postgresql.PostgresSession;
 import io.polylock.jdbc.internal.postgresql.PostgresUrl;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
-import io.polylock.jdbc.internal.table.SqlBackend;
-import io.polylock.jdbc.internal.table.TableBackend;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.BackendUrl;
 import java.sql.Connection;
@@ -63,24 +60,20 @@ public enum Product {
     }
 
     /**
-     * Creates a backend without connecting.
+     * Creates the parts of a backend without connecting.
      *
      * @param server the description of the server in messages
      */
-    public TableBackend backend(ConnectionSource connections, TableSettings settings, String server) {
-        DatabaseParts parts = this == POSTGRESQL
-                ? PostgresDatabase.parts(connections, settings.table(), server)
-                : MySqlDatabase.parts(connections, settings, server);
-        return new SqlBackend(parts, connections, settings.retention());
+    DatabaseParts parts(
+            ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
+        return this == POSTGRESQL
+                ? PostgresDatabase.parts(connections, executor, settings.table(), server)
+                : MySqlDatabase.parts(connections, executor, settings, server);
     }
 
     /** The name in messages. */
     public String title() {
         return this == POSTGRESQL ? "PostgreSQL" : MySqlUrl.PRODUCTS;
-    }
-
-    boolean makeIdle(Connection connection) throws SQLException {
-        return this == POSTGRESQL ? PostgresSession.makeIdle(connection) : MySqlSession.makeIdle(connection);
     }
 
     private UrlSyntax syntax() {

@@ -49,7 +49,6 @@ final class ConnectionTemplate {
 
     private final ConnectionSource source;
     private final Dialect dialect;
-    private final ConnectionErrors errors;
     private final ExpiringFlag validating = new ExpiringFlag(VALIDATION_PERIOD);
     private final PrimarySearch primarySearch = new PrimarySearch();
 
@@ -62,7 +61,6 @@ final class ConnectionTemplate {
         this.hasOneHost = source.pool().isOwn();
         this.source = source;
         this.dialect = dialect;
-        this.errors = dialect.errors();
     }
 
     /**
@@ -168,7 +166,7 @@ final class ConnectionTemplate {
         Deadline patience = deadline.within(CONNECT_PATIENCE);
         while (true) {
             if (source.pool().isClosed()) {
-                throw errors.dataSourceClosed();
+                throw errors().dataSourceClosed();
             }
             try {
                 return borrowOnce();
@@ -217,15 +215,15 @@ final class ConnectionTemplate {
     private LockBackendException noConnection(Exception failure) {
         PoolState pool = source.pool();
         return pool.isClosed()
-                ? errors.dataSourceClosed()
+                ? errors().dataSourceClosed()
                 : pool.noConnection(
-                        errors, pool.failure().<Exception>map(known -> known).orElse(failure));
+                        errors(), pool.failure().<Exception>map(known -> known).orElse(failure));
     }
 
     /** Returns empty, and has sent nothing, if the connection is broken or in a transaction, so that another one is needed. */
     private <T> Optional<T> use(BorrowedConnection borrowed, PendingOperation<T> pending) {
         if (!pending.use(borrowed) || pending.deadline().hasPassed()) {
-            throw errors.deadlinePassed();
+            throw errors().deadlinePassed();
         }
         try {
             return isUsable(borrowed, pending) ? Optional.of(execute(borrowed, pending)) : Optional.empty();
@@ -245,7 +243,7 @@ final class ConnectionTemplate {
             if (!borrowed.makeIdle(dialect)) {
                 int most = Math.min(MOST_OPEN_TRANSACTIONS, source.pool().concurrency());
                 if (closesTooMany(pending, Discards.Reason.IN_TRANSACTION, most)) {
-                    throw errors.onlyOpenTransactions(most + 1);
+                    throw errors().onlyOpenTransactions(most + 1);
                 }
                 return false;
             }
@@ -255,7 +253,7 @@ final class ConnectionTemplate {
             }
             if (!borrowed.isAlive(dialect)) {
                 if (closesTooMany(pending, Discards.Reason.BROKEN, source.pool().concurrency())) {
-                    throw errors.onlyBrokenConnections();
+                    throw errors().onlyBrokenConnections();
                 }
                 return false;
             }
@@ -263,7 +261,7 @@ final class ConnectionTemplate {
             return true;
         } catch (SQLException e) {
             borrowed.markBroken();
-            throw errors.noConnection(e);
+            throw errors().noConnection(e);
         }
     }
 
@@ -272,7 +270,7 @@ final class ConnectionTemplate {
         if (!hasOneHost
                 && HostList.isIn(
                         String.valueOf(borrowed.connection().getMetaData().getURL()))) {
-            throw errors.severalHosts();
+            throw errors().severalHosts();
         }
         hasOneHost = true;
     }
@@ -283,7 +281,7 @@ final class ConnectionTemplate {
 
     private <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) {
         if (pending.deadline().hasPassed() || !pending.start()) {
-            throw errors.deadlinePassed();
+            throw errors().deadlinePassed();
         }
         long sentNanos = System.nanoTime();
         try {
@@ -298,7 +296,7 @@ final class ConnectionTemplate {
                     source.pool().replaceConnections();
                 }
                 if (e instanceof NotSentException) {
-                    throw errors.noConnection(e);
+                    throw errors().noConnection(e);
                 }
             } else if (borrowed.isOutdated()) {
                 source.pool().replaceConnections();
@@ -306,5 +304,9 @@ final class ConnectionTemplate {
             }
             throw failure;
         }
+    }
+
+    private ConnectionErrors errors() {
+        return dialect.errors();
     }
 }

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 /** What the handling of connections needs to know about a database. Implementations are thread-safe. */
 public interface Dialect {
 
+    /** They change when the product of the database becomes known. */
     ConnectionErrors errors();
 
     /**
@@ -37,14 +38,10 @@ public interface Dialect {
     }
 
     /** Reads the statements on the lock table that other sessions of this user are running. */
-    default List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return List.of();
-    }
+    List<RunningStatement> runningStatements(Connection connection) throws SQLException;
 
     /** Whether a statement has failed because it waited for a row or the table. */
-    default boolean hasWaitedForRow(SQLException failure) {
-        return false;
-    }
+    boolean hasWaitedForRow(SQLException failure);
 
     /** The largest number of requests in a shared statement. Its readers must fit into one group. */
     default int mostSharedRequests() {

@@ -61,7 +61,6 @@ public final class OperationExecutor implements AutoCloseable {
     private final ConnectionTemplate connections;
     private final PoolState pool;
     private final Dialect dialect;
-    private final ConnectionErrors errors;
     private final AcquireLimiter acquireLimiter;
     private final Semaphore permits;
     private final Semaphore subscriptionPermits;
@@ -78,7 +77,6 @@ public final class OperationExecutor implements AutoCloseable {
         this.connections = new ConnectionTemplate(source, dialect);
         this.pool = source.pool();
         this.dialect = dialect;
-        this.errors = dialect.errors();
         this.concurrent = pool.concurrency();
         this.permits = new Semaphore(concurrent, true);
         this.abandoned = new AbandonedStatements(connections, dialect, source);
@@ -89,7 +87,7 @@ public final class OperationExecutor implements AutoCloseable {
                 new AtomicInteger(concurrent),
                 workers,
                 timer,
-                new BatchedRequest.Store(errors::server, this::noPermitInTime));
+                new BatchedRequest.Store(() -> errors().server(), this::noPermitInTime));
         this.background = new ThreadPoolExecutor(
                 BACKGROUND_THREADS,
                 BACKGROUND_THREADS,
@@ -171,16 +169,16 @@ public final class OperationExecutor implements AutoCloseable {
             return runWithPermit(deadline, operation, permit.get());
         } catch (LockBackendException e) {
             // Closing the backend also closes its own pool, which refuses the requests that still need a connection.
-            throw closed && e.outcome() == LockBackendException.Outcome.REFUSED ? errors.closedDuringRequest() : e;
+            throw closed && e.outcome() == LockBackendException.Outcome.REFUSED ? errors().closedDuringRequest() : e;
         }
     }
 
     private void takePermit(Deadline deadline) {
         if (closed) {
-            throw errors.backendClosed();
+            throw errors().backendClosed();
         }
         if (deadline.hasPassed()) {
-            throw errors.deadlinePassed();
+            throw errors().deadlinePassed();
         }
         // the first form takes a free permit even on an interrupted thread, which may have a lease to release
         acquire(() -> permits.tryAcquire() || permits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
@@ -259,15 +257,15 @@ public final class OperationExecutor implements AutoCloseable {
                 throw noPermitInTime();
             }
         } catch (InterruptedException e) {
-            throw errors.interrupted(e);
+            throw errors().interrupted(e);
         }
     }
 
     private LockBackendException noPermitInTime() {
         int stalled = abandoned.stalled();
         return pool.failure()
-                .map(errors::noConnection)
-                .orElseGet(() -> stalled > 0 ? errors.stalled(stalled) : errors.poolExhausted());
+                .map(errors()::noConnection)
+                .orElseGet(() -> stalled > 0 ? errors().stalled(stalled) : errors().poolExhausted());
     }
 
     /** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
@@ -289,7 +287,7 @@ public final class OperationExecutor implements AutoCloseable {
             });
         } catch (RejectedExecutionException | OutOfMemoryError e) {
             pending.permit().release();
-            throw errors.noConnection(new SQLException("no thread was available", e));
+            throw errors().noConnection(new SQLException("no thread was available", e));
         }
         return await(pending);
     }
@@ -309,7 +307,7 @@ public final class OperationExecutor implements AutoCloseable {
                     return pending.result().get(nanos, TimeUnit.NANOSECONDS);
                 } catch (InterruptedException e) {
                     if (!interrupted && pending.cancel()) {
-                        throw errors.interrupted(e);
+                        throw errors().interrupted(e);
                     }
                     interrupted = true;
                 } catch (TimeoutException e) {
@@ -335,11 +333,15 @@ public final class OperationExecutor implements AutoCloseable {
     private LockBackendException timedOut(PendingOperation<?> pending) {
         boolean isUnsent = pending.cancel();
         pending.abort(dialect);
-        return isUnsent ? pool.noConnectionInTime(errors) : errors.noAnswer();
+        return isUnsent ? pool.noConnectionInTime(errors()) : errors().noAnswer();
     }
 
     private LockBackendException failure(ExecutionException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
         return cause instanceof LockBackendException failure ? failure : dialect.statementFailed(cause);
+    }
+
+    private ConnectionErrors errors() {
+        return dialect.errors();
     }
 }

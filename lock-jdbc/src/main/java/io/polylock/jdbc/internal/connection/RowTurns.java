@@ -52,14 +52,12 @@ public final class RowTurns<R> {
     private final RowMarks marks;
     private final RequestQueue.Shared shared;
     private final Dialect dialect;
-    private final ConnectionErrors errors;
     private final Runner runner;
 
     RowTurns(int connections, RequestQueue.Shared shared, RowMarks marks, Dialect dialect, Runner runner) {
         this.shared = shared;
         this.marks = marks;
         this.dialect = dialect;
-        this.errors = dialect.errors();
         this.runner = runner;
         this.repetitions = new RequestQueue<>(
                 connections, shared, alone -> RequestQueue.MOST_BYTES, batch -> batch.forEach(this::repeat));
@@ -69,7 +67,7 @@ public final class RowTurns<R> {
                         shared.freeConnections(),
                         shared.senderThreads(),
                         shared.timer(),
-                        new BatchedRequest.Store(errors::server, errors::rowLocked)),
+                        new BatchedRequest.Store(() -> errors().server(), () -> errors().rowLocked())),
                 alone -> RequestQueue.MOST_BYTES,
                 batch -> batch.forEach(this::repeatInTime));
         this.rows = new BusyRows(connections, marks);
@@ -148,7 +146,7 @@ public final class RowTurns<R> {
         try {
             turn.get(call.lastStart().remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
-            throw errors.interrupted(e);
+            throw errors().interrupted(e);
         } catch (TimeoutException | ExecutionException e) {
             throw noTurn(call);
         }
@@ -168,14 +166,14 @@ public final class RowTurns<R> {
 
     private LockBackendException noTurn(Call<R> call) {
         return marks.isLocked(call.name())
-                ? errors.rowLocked()
+                ? errors().rowLocked()
                 : shared.store().noConnectionInTime().get();
     }
 
     /** A statement that starts too late would lose its connection. */
     private void repeatInTime(BatchedRequest<Call<R>, R> request) {
         if (request.content().lastStart().hasPassed()) {
-            request.failed(errors.rowLocked());
+            request.failed(errors().rowLocked());
         } else {
             repeat(request);
         }
@@ -192,5 +190,9 @@ public final class RowTurns<R> {
         } catch (LockBackendException e) {
             request.failed(e);
         }
+    }
+
+    private ConnectionErrors errors() {
+        return dialect.errors();
     }
 }

@@ -11,6 +11,9 @@ import java.time.Duration;
 /** Assembles the parts of a backend for MySQL or MariaDB. */
 public final class MySqlDatabase {
 
+    /** The largest number of requests in a shared statement. */
+    public static final int MOST_SHARED_REQUESTS = SharedWrites.MOST_ROWS;
+
     private static final Duration CREATION_TIME_LIMIT = Duration.ofSeconds(10);
 
     private MySqlDatabase() {}
@@ -20,11 +23,11 @@ public final class MySqlDatabase {
      *
      * @param server the description of the server in messages
      */
-    public static DatabaseParts parts(ConnectionSource connections, TableSettings settings, String server) {
+    public static DatabaseParts parts(
+            ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
         MySqlErrors errors = new MySqlErrors(settings.table(), server);
         TimedStatements timed = new TimedStatements(errors.general());
         MySqlTable table = new MySqlTable(settings.table(), timed, errors);
-        var executor = new OperationExecutor(connections, new MySqlDialect(errors, table));
         var signals = new PolledSignals(table, executor, settings.pollInterval());
         var shared = new SharedWrites(
                 table, timed, signals::interestIn, settings.retention().duration());
@@ -32,13 +35,13 @@ public final class MySqlDatabase {
         var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
         return new DatabaseParts(
                 server + ", table " + MySqlTable.shown(settings.table()),
-                executor,
+                new MySqlDialect(errors, table),
                 leases,
                 new MySqlReaders(table, timed, leases, shared),
                 batches,
                 batches::requireUnlocked,
                 signals,
-                new MySqlInspection(table, timed, executor),
+                new MySqlInspection(table, timed),
                 new MySqlRowDeletion(table, timed),
                 () -> executor.run(Deadline.in(CREATION_TIME_LIMIT), table::create));
     }

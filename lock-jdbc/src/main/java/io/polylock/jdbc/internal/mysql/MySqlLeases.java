@@ -37,9 +37,7 @@ record MySqlLeases(
         Optional<Acquisition> answer = grant(connection, sql, request, deadline);
         return answer.isPresent()
                 ? answer.get()
-                : table.lease(connection, request.name(), deadline)
-                        .map(LockRow::contended)
-                        .orElse(FREE);
+                : lease(connection, request, deadline).map(LockRow::contended).orElse(FREE);
     }
 
     @Override
@@ -50,7 +48,7 @@ record MySqlLeases(
         answer.ifPresent(signals.acquiring(heir));
         return answer.isPresent()
                 ? answer.get()
-                : table.lease(connection, heir.name(), deadline)
+                : lease(connection, heir, deadline)
                         .map(row -> contendedFor(row.remainingMicros()))
                         .orElse(FREE);
     }
@@ -113,7 +111,7 @@ record MySqlLeases(
     /** Converts the key of a renewal or a release. */
     ReleaseResult result(Connection connection, long key, LockRequest request, Deadline deadline) throws SQLException {
         if (key == 0) {
-            boolean isTaken = table.lease(connection, request.name(), deadline)
+            boolean isTaken = lease(connection, request, deadline)
                     .filter(row -> request.isRead() || !row.isHeldBy(request))
                     .isPresent();
             return isTaken ? ReleaseResult.OTHER_OWNER : ReleaseResult.ABSENT;
@@ -131,6 +129,10 @@ record MySqlLeases(
             throw noAnswerInKey();
         }
         return reply.key();
+    }
+
+    private Optional<LockRow> lease(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+        return table.lease(connection, request.name(), LockRow.Columns.OF_LEASE, deadline);
     }
 
     private LockBackendException noAnswerInKey() {

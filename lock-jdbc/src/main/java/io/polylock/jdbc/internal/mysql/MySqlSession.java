@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * <p>Whether a transaction is open is read from the flags of the driver. After a validation or an error the server may have to be asked,
  * which costs one round trip. If a wrapper hides the driver, each request costs two.
  */
-public final class MySqlSession {
+final class MySqlSession {
 
     /** The longest wait of the own pool's sessions for a row or a table, and the least that the server permits. */
     static final Duration LOCK_WAIT = Duration.ofSeconds(1);
@@ -38,7 +38,7 @@ public final class MySqlSession {
     private MySqlSession() {}
 
     /** Rolls back the transaction of a connection without autocommit, as closing it would. Settings of the session outlast that. */
-    public static boolean makeIdle(Connection connection) throws SQLException {
+    static boolean makeIdle(Connection connection) throws SQLException {
         return isIdle(connection)
                 || (!connection.getAutoCommit()
                         && BorrowedConnection.probe(connection, () -> {

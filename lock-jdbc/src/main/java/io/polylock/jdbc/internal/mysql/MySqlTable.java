@@ -134,16 +134,11 @@ final class MySqlTable {
     }
 
     /** Reads the row of a lock. Empty if the lock is free. */
-    Optional<LockRow> lease(Connection connection, LockName name, Deadline deadline) throws SQLException {
-        return Optional.ofNullable(
-                        rows(connection, List.of(name.value()), deadline).get(name.value()))
-                .filter(LockRow::isHeld);
-    }
-
-    /** Reads the row of a lock with the entries of its readers, also if the lock is free. */
-    Optional<LockRow> withReaders(Connection connection, LockName name, Deadline deadline) throws SQLException {
-        BoundSql query = statements(connection, deadline).rows(List.of(name.value()), LockRow.Columns.WITH_READERS);
-        return timed.query(connection, query, deadline, LockRow::read).stream().findFirst();
+    Optional<LockRow> lease(Connection connection, LockName name, LockRow.Columns columns, Deadline deadline)
+            throws SQLException {
+        return rows(connection, List.of(name.value()), columns, deadline).values().stream()
+                .filter(LockRow::isHeld)
+                .findFirst();
     }
 
     /** Returns those names whose rows exist and are not locked by another transaction. */

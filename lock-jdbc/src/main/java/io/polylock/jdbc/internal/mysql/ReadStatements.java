@@ -97,7 +97,8 @@ final class ReadStatements {
         this.acquireAll = RowsInsert.of(
                 parser,
                 "name, owner, label, has_waiters, token, expires, readers",
-                "(:name, :group, :label, :waits, LAST_INSERT_ID($NOW), IF($WRITABLE, token + :ttl, 0), CONCAT(:owner, '=', LPAD(expires, 16, '0'), ' '))",
+                "(:name, :group, :label, :waits, LAST_INSERT_ID($NOW), IF($WRITABLE, token + :ttl, 0),"
+                        + " CONCAT(:owner, '=', LPAD(expires, 16, '0'), ' '))",
                 expand(JOIN.replace("$REFUSED", REFUSED.replace("$IS_NEW", "TRUE"))
                                 + PROLONG.replace(
                                         "$REFUSED",
@@ -126,7 +127,8 @@ final class ReadStatements {
                 expand(
                                 """
                                 expires = IF(expires > $NOW AND $MEMBER, IF(LAST_INSERT_ID(LAST_INSERT_ID()
-                                | (IF(LENGTH(readers) > $ENTRY_LENGTH, 3, 1) << VALUES(expires))) AND LENGTH(readers) > $ENTRY_LENGTH, expires, 0), expires),
+                                | (IF(LENGTH(readers) > $ENTRY_LENGTH, 3, 1) << VALUES(expires)))
+                                AND LENGTH(readers) > $ENTRY_LENGTH, expires, 0), expires),
                                 readers = IF($MEMBER, $OTHERS, readers)""")
                         .replace(":owner", "VALUES(owner)"));
     }

@@ -11,16 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** A step of the cleanup, in one statement. Immutable. */
-final class IdleRowDeletion implements IdleRowCleanup.Step {
+/** A step of the cleanup, in one statement. Thread-safe. */
+record IdleRowDeletion(PostgresTable table) implements IdleRowCleanup.Step {
 
     private static final int BATCH = 1_000;
-
-    private final NamedStatement deleteIdle;
-
-    IdleRowDeletion(LockSql sql) {
-        this.deleteIdle = NamedStatement.of(sql.deleteIdle());
-    }
 
     @Override
     public IdleRowCleanup.Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
@@ -34,7 +28,7 @@ final class IdleRowDeletion implements IdleRowCleanup.Step {
                 TimeUnit.MICROSECONDS.convert(unusedFor),
                 "lockTimeout",
                 LockSql.lockTimeout(deadline));
-        return deleteIdle
+        return table.statement(LockSql.DELETE_IDLE)
                 .execute(connection, parameters, IdleRowDeletion::batch)
                 .orElseThrow();
     }

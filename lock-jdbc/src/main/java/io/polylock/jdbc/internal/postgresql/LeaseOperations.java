@@ -45,36 +45,20 @@ final class LeaseOperations implements Leases.OfWriters {
     private static final int TTL_PARTS = 10;
 
     private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
-    private final ServerCapabilities capabilities;
+    private final PostgresTable table;
     private final PostgresErrors errors;
 
     /** The id of this client in the column {@code waiters}. */
     private final Supplier<String> ownWaiterId;
 
-    private final NamedStatement acquire;
-    private final NamedStatement reacquire;
-    private final NamedStatement handOver;
-    private final NamedStatement renew;
-    private final NamedStatement release;
-    private final NamedStatement acquireAll;
-    private final NamedStatement releaseAll;
-
-    LeaseOperations(LockSql sql, ServerCapabilities capabilities, PostgresErrors errors, Supplier<String> ownWaiterId) {
+    LeaseOperations(PostgresTable table, PostgresErrors errors, Supplier<String> ownWaiterId) {
         this.ownWaiterId = ownWaiterId;
-        this.capabilities = capabilities;
+        this.table = table;
         this.errors = errors;
-        this.acquire = NamedStatement.of(sql.acquire());
-        this.reacquire = NamedStatement.of(sql.reacquire());
-        this.handOver = NamedStatement.of(sql.handOver());
-        this.renew = NamedStatement.of(sql.renew());
-        this.release = NamedStatement.of(sql.release());
-        this.acquireAll = NamedStatement.of(sql.acquireAll());
-        this.releaseAll = NamedStatement.of(sql.releaseAll());
     }
 
     @Override
     public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
         if (recentlyReleased.remove(request.name())) {
             Optional<Acquisition> result = reacquire(connection, request, deadline);
             if (result.isPresent()) {
@@ -87,34 +71,36 @@ final class LeaseOperations implements Leases.OfWriters {
         }
         return granted(
                 request,
-                acquire.execute(
-                        connection,
-                        parameters(request, LockSql.lockTimeout(deadline)),
-                        RowReader::exclusiveAcquisition));
+                table.checked(connection, LockSql.ACQUIRE)
+                        .execute(
+                                connection,
+                                parameters(request, LockSql.lockTimeout(deadline)),
+                                RowReader::exclusiveAcquisition));
     }
 
     @Override
     public Acquisition handOver(Connection connection, OwnerToken giver, LockRequest request, Deadline deadline)
             throws SQLException {
-        capabilities.check(connection);
+        NamedStatement statement = table.checked(connection, LockSql.HAND_OVER);
         Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
         parameters.put("giver", giver.value());
-        return granted(request, handOver.execute(connection, parameters, RowReader::acquisition));
+        return granted(request, statement.execute(connection, parameters, RowReader::acquisition));
     }
 
     @Override
     public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
-        return renew.execute(connection, parameters(request, LockSql.lockTimeout(deadline)), RowReader::ownership)
+        return table.checked(connection, LockSql.RENEW)
+                .execute(connection, parameters(request, LockSql.lockTimeout(deadline)), RowReader::ownership)
                 .orElse(Ownership.ABSENT);
     }
 
     @Override
     public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
+        NamedStatement statement = table.checked(connection, LockSql.RELEASE);
         Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
         parameters.put("releaser", ownWaiterId.get());
-        ReleaseResult result = release.execute(connection, parameters, RowReader::releaseResult)
+        ReleaseResult result = statement
+                .execute(connection, parameters, RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
         if (result == ReleaseResult.NOBODY_WAITS || result == ReleaseResult.ONLY_RELEASER_WAITS) {
             recentlyReleased.add(request.name());
@@ -125,30 +111,31 @@ final class LeaseOperations implements Leases.OfWriters {
     @Override
     public Map<String, Decision<Acquisition>> acquireAll(
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
         Map<String, LockRequest> byName = requests.stream()
                 .collect(Collectors.toMap(request -> request.name().value(), request -> request));
-        return acquireAll.executeBySubject(
-                connection,
-                toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                row -> row.getBoolean("granted")
-                        ? Decision.granted(
-                                Objects.requireNonNull(byName.get(row.getString("subject"))), row.getLong("token"))
-                        : Decision.heldBy(
-                                row.getString("holder"),
-                                RowReader.exclusiveAcquisition(row).orElseThrow()));
+        return table.checked(connection, LockSql.ACQUIRE_ALL)
+                .executeBySubject(
+                        connection,
+                        toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
+                        row -> row.getBoolean("granted")
+                                ? Decision.granted(
+                                        Objects.requireNonNull(byName.get(row.getString("subject"))),
+                                        row.getLong("token"))
+                                : Decision.heldBy(
+                                        row.getString("holder"),
+                                        RowReader.exclusiveAcquisition(row).orElseThrow()));
     }
 
     @Override
     public Map<String, Decision<ReleaseResult>> releaseAll(
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
+        NamedStatement statement = table.checked(connection, LockSql.RELEASE_ALL);
         Map<String, Object> parameters = Map.of(
                 "names", texts(requests, request -> request.name().value()),
                 "keys", texts(requests, PostgresBatchRenewal::key),
                 "releaser", ownWaiterId.get(),
                 "lockTimeout", LockSql.lockTimeout(deadline));
-        return releaseAll.executeBySubject(connection, parameters, row -> Decision.of(RowReader.releaseResult(row)));
+        return statement.executeBySubject(connection, parameters, row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     /**
@@ -160,7 +147,7 @@ final class LeaseOperations implements Leases.OfWriters {
         Duration longestWait = request.ttl().dividedBy(TTL_PARTS);
         String lockTimeout = LockSql.lockTimeout(deadline.within(longestWait));
         try {
-            return reacquire
+            return table.checked(connection, LockSql.REACQUIRE)
                     .execute(connection, parameters(request, lockTimeout), RowReader::conclusiveAcquisition)
                     .flatMap(Function.identity());
         } catch (SQLException e) {

@@ -26,32 +26,11 @@ import java.util.stream.Collectors;
  * Renews several leases of one mode in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
  * why leases were not renewed. Thread-safe.
  */
-final class PostgresBatchRenewal implements BatchRenewal {
+record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, PostgresErrors errors)
+        implements BatchRenewal {
 
     /** How long one locked row may delay the other renewals. Longer than an operation on a lock keeps its row locked. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
-
-    /** The statements for one mode, as {@link LockSql} describes them. */
-    private record Statements(String renewAll, String renewUnlocked, String findOwners) {}
-
-    private final Statements ofWriters;
-    private final Statements ofReaders;
-    private final OperationExecutor executor;
-    private final ServerCapabilities capabilities;
-    private final PostgresErrors errors;
-
-    PostgresBatchRenewal(
-            LockSql sql,
-            ReadSql readSql,
-            OperationExecutor executor,
-            ServerCapabilities capabilities,
-            PostgresErrors errors) {
-        this.ofWriters = new Statements(sql.renewAll(), sql.renewUnlocked(), sql.findOwners());
-        this.ofReaders = new Statements(readSql.change(), readSql.changeUnlocked(), sql.findOwners(ReadSql.IS_MEMBER));
-        this.executor = executor;
-        this.capabilities = capabilities;
-        this.errors = errors;
-    }
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
@@ -76,29 +55,26 @@ final class PostgresBatchRenewal implements BatchRenewal {
         return results;
     }
 
-    private Statements sql(List<LockRequest> requests) {
-        return requests.get(0).isRead() ? ofReaders : ofWriters;
-    }
-
     /** Returns the keys of the renewed leases. */
     private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
+        boolean isRead = requests.get(0).isRead();
         long quarter = deadline.remainingNanos() / 4;
         try {
-            return renew(sql(requests).renewAll(), requests, deadline);
+            return renew(isRead ? ReadSql.CHANGE : LockSql.RENEW_ALL, requests, deadline);
         } catch (LockBackendException e) {
             // a statement that took most of the time has waited for the whole table, and would do so again
             if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
-                return renew(sql(requests).renewUnlocked(), requests, deadline);
+                return renew(isRead ? ReadSql.CHANGE_UNLOCKED : LockSql.RENEW_UNLOCKED, requests, deadline);
             }
             throw e;
         }
     }
 
-    private Set<String> renew(String statement, List<LockRequest> requests, Deadline deadline) {
-        return executor.run(deadline, (connection, untilDeadline) -> {
-            capabilities.check(connection);
-            return renew(connection, statement, requests, rowWaitEnd(untilDeadline));
-        });
+    private Set<String> renew(String sql, List<LockRequest> requests, Deadline deadline) {
+        return executor.run(
+                deadline,
+                (connection, untilDeadline) ->
+                        renew(connection, table.checked(connection, sql), requests, rowWaitEnd(untilDeadline)));
     }
 
     /** The end of the wait for one locked row, in a statement for several locks. */
@@ -106,10 +82,11 @@ final class PostgresBatchRenewal implements BatchRenewal {
         return deadline.share(4, Duration.ZERO).within(LONGEST_WAIT);
     }
 
-    static Set<String> renew(Connection connection, String statement, List<LockRequest> requests, Deadline waitEnd)
+    static Set<String> renew(
+            Connection connection, NamedStatement statement, List<LockRequest> requests, Deadline waitEnd)
             throws SQLException {
         Map<String, Object> parameters = parameters(requests, LockRequest::ttlMicros, waitEnd);
-        return Set.copyOf(NamedStatement.of(statement).executeForRows(connection, parameters, row -> row.getString(1)));
+        return Set.copyOf(statement.executeForRows(connection, parameters, row -> row.getString(1)));
     }
 
     /** The parameters of a statement that gives several leases new TTLs. */
@@ -129,11 +106,11 @@ final class PostgresBatchRenewal implements BatchRenewal {
             return List.of();
         }
         try {
+            String sql = requests.get(0).isRead() ? ReadSql.FIND_OWNERS : LockSql.FIND_OWNERS;
             Map<String, Object> parameters = Map.of(
                     "names", texts(requests, request -> request.name().value()),
                     "owners", texts(requests, request -> request.owner().value()));
-            return executor.run(deadline, (connection, untilDeadline) -> NamedStatement.of(
-                            sql(requests).findOwners())
+            return executor.run(deadline, (connection, untilDeadline) -> table.statement(sql)
                     .executeForRows(connection, parameters, this::reason));
         } catch (LockBackendException e) {
             return Renewals.allFailed(requests, e);

@@ -16,23 +16,21 @@ public final class PostgresDatabase {
      *
      * @param server the description of the server in messages
      */
-    public static DatabaseParts parts(ConnectionSource connections, LockTable table, String server) {
-        PostgresErrors errors = new PostgresErrors(table, server);
-        ServerCapabilities capabilities = new ServerCapabilities(table, errors);
-        LockSql sql = new LockSql(table);
-        ReadSql readSql = new ReadSql(table);
-        var executor = new OperationExecutor(connections, new PostgresDialect(errors, capabilities, table));
-        var signals = new PostgresReleaseSignals(connections, sql, readSql, capabilities, executor, errors);
+    public static DatabaseParts parts(
+            ConnectionSource connections, OperationExecutor executor, LockTable name, String server) {
+        PostgresErrors errors = new PostgresErrors(name, server);
+        PostgresTable table = new PostgresTable(name, new ServerCapabilities(name, errors));
+        var signals = new PostgresReleaseSignals(connections, table, executor, errors);
         return new DatabaseParts(
-                server + ", table " + table,
-                executor,
-                new LeaseOperations(sql, capabilities, errors, signals::ownWaiterId),
-                new ReadOperations(readSql, capabilities, errors.general(), signals::notifyEach),
-                new PostgresBatchRenewal(sql, readSql, executor, capabilities, errors),
+                server + ", table " + name,
+                new PostgresDialect(errors, table.capabilities(), name),
+                new LeaseOperations(table, errors, signals::ownWaiterId),
+                new ReadOperations(table, errors.general(), signals::notifyEach),
+                new PostgresBatchRenewal(table, executor, errors),
                 (repeated, deadline) -> {},
                 signals,
-                new PostgresInspection(sql, executor, capabilities, signals::ownWaiterId),
-                new IdleRowDeletion(sql),
-                new TableCreation(table, executor, errors)::run);
+                new PostgresInspection(table, signals::ownWaiterId),
+                new IdleRowDeletion(table),
+                new TableCreation(name, executor, errors)::run);
     }
 }

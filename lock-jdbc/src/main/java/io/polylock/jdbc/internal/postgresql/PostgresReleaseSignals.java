@@ -60,11 +60,7 @@ final class PostgresReleaseSignals implements TableSignals {
      */
     private static final Duration ROW_WAIT = Duration.ofMillis(400);
 
-    private final NamedStatement register;
-    private final NamedStatement unregister;
-    private final NamedStatement notifyNext;
-    private final NamedStatement notifyEach;
-    private final NamedStatement moveToFront;
+    private final PostgresTable table;
     private final ServerCapabilities capabilities;
     private final PostgresErrors errors;
     private final OperationExecutor executor;
@@ -82,24 +78,15 @@ final class PostgresReleaseSignals implements TableSignals {
     private final NotificationListener listener;
     private final AtomicBoolean pollingLogged = new AtomicBoolean();
 
-    private record Notification(NamedStatement statement, LockName lock) {}
+    private record Notification(String sql, LockName lock) {}
 
-    /** The result of {@link LockSql#register}. */
+    /** The result of {@link LockSql#REGISTER}. */
     private record Registration(boolean held, boolean listening) {}
 
     PostgresReleaseSignals(
-            ConnectionSource connectionSource,
-            LockSql sql,
-            ReadSql readSql,
-            ServerCapabilities capabilities,
-            OperationExecutor executor,
-            PostgresErrors errors) {
-        this.register = NamedStatement.of(sql.register());
-        this.unregister = NamedStatement.of(sql.unregister());
-        this.notifyNext = NamedStatement.of(sql.notifyNext());
-        this.notifyEach = NamedStatement.of(readSql.notifyEach());
-        this.moveToFront = NamedStatement.of(sql.moveToFront());
-        this.capabilities = capabilities;
+            ConnectionSource connectionSource, PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
+        this.table = table;
+        this.capabilities = table.capabilities();
         this.errors = errors;
         this.executor = executor;
         String clientId = OwnerToken.random().value().substring(0, CLIENT_ID_LENGTH);
@@ -138,7 +125,7 @@ final class PostgresReleaseSignals implements TableSignals {
 
     @Override
     public boolean passOn(LockName lock, Duration answerWithin) {
-        return send(new Notification(notifyNext, lock), Deadline.in(answerWithin));
+        return send(new Notification(LockSql.NOTIFY_NEXT, lock), Deadline.in(answerWithin));
     }
 
     /** The id of this client in the column {@code waiters}. Empty while it receives no notifications. */
@@ -168,7 +155,8 @@ final class PostgresReleaseSignals implements TableSignals {
         boolean isTaken = answer instanceof Acquisition.Contended contended
                 && contended.freeIn().isPresent();
         if (!request.isRead() && before.pending() && notified.remove(lock.value()) && isTaken) {
-            executor.runInBackground(() -> listener.waiterId().ifPresent(id -> change(moveToFront, lock, id)));
+            executor.runInBackground(
+                    () -> listener.waiterId().ifPresent(id -> change(LockSql.MOVE_TO_FRONT, lock, id)));
         }
     }
 
@@ -183,14 +171,15 @@ final class PostgresReleaseSignals implements TableSignals {
         switch (result) {
             case ONLY_RELEASER_WAITS -> executor.runInBackground(() -> subscriptions.releasedForOwnCalls(lock.value()));
             // an earlier release whose answer was lost may have freed the lock
-            case OTHERS_WAIT, ABSENT -> start(new Notification(request.isRead() ? notifyEach : notifyNext, lock));
+            case OTHERS_WAIT, ABSENT ->
+                start(new Notification(request.isRead() ? ReadSql.NOTIFY_EACH : LockSql.NOTIFY_NEXT, lock));
             case NOBODY_WAITS, OTHER_OWNER -> {}
         }
     }
 
     /** Notifies all waiting clients in the background. */
     void notifyEach(LockName lock) {
-        start(new Notification(notifyEach, lock));
+        start(new Notification(ReadSql.NOTIFY_EACH, lock));
     }
 
     /**
@@ -230,8 +219,7 @@ final class PostgresReleaseSignals implements TableSignals {
                     "lockTimeout",
                     LockSql.lockTimeout(deadline));
             return capabilities.canNotify()
-                    && notification
-                            .statement()
+                    && table.statement(notification.sql())
                             .execute(connection, parameters, row -> true)
                             .isPresent();
         });
@@ -239,11 +227,13 @@ final class PostgresReleaseSignals implements TableSignals {
 
     /** Registers this client in the row of a lock, again if its id has changed meanwhile. Returns whether the lock is held. */
     private boolean register(LockName lock, String waiterId, Deadline deadline) {
-        Registration registration = executor.runSubscription(deadline, (connection, untilDeadline) -> register.execute(
-                        connection,
-                        parameters(lock, waiterId, untilDeadline),
-                        row -> new Registration(row.getBoolean("held"), row.getBoolean("listening")))
-                .orElseThrow());
+        Registration registration =
+                executor.runSubscription(deadline, (connection, untilDeadline) -> table.statement(LockSql.REGISTER)
+                        .execute(
+                                connection,
+                                parameters(lock, waiterId, untilDeadline),
+                                row -> new Registration(row.getBoolean("held"), row.getBoolean("listening")))
+                        .orElseThrow());
         if (!registration.listening()) {
             listener.reconnect(waiterId);
         }
@@ -283,7 +273,7 @@ final class PostgresReleaseSignals implements TableSignals {
     /** Removes this client from the row of a lock, and registers it again if a subscription has begun meanwhile. */
     private void unregister(LockName lock, String waiterId) {
         try {
-            change(unregister, lock, waiterId);
+            change(LockSql.UNREGISTER, lock, waiterId);
         } catch (LockBackendException e) {
             SafeLog.log(Level.DEBUG, "this client is still registered as waiting for a lock", e);
         }
@@ -292,11 +282,9 @@ final class PostgresReleaseSignals implements TableSignals {
         }
     }
 
-    private void change(NamedStatement statement, LockName lock, String waiterId) {
-        executor.runSubscription(
-                Deadline.in(BACKGROUND_TIME_LIMIT),
-                (connection, deadline) ->
-                        statement.execute(connection, parameters(lock, waiterId, deadline), row -> true));
+    private void change(String sql, LockName lock, String waiterId) {
+        executor.runSubscription(Deadline.in(BACKGROUND_TIME_LIMIT), (connection, deadline) -> table.statement(sql)
+                .execute(connection, parameters(lock, waiterId, deadline), row -> true));
     }
 
     private static Map<String, Object> parameters(LockName lock, String waiterId, Deadline deadline) {

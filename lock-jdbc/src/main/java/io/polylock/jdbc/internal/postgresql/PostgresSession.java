@@ -20,7 +20,7 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
 /** Commands that concern the session of a connection, and no lock. */
-public final class PostgresSession {
+final class PostgresSession {
 
     private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
@@ -63,7 +63,7 @@ public final class PostgresSession {
      * Commits the transaction of a connection without autocommit, unless it has written or failed. A rollback would undo the settings that
      * the pool has made in it, such as the schema. Returns whether no transaction is open then.
      */
-    public static boolean makeIdle(Connection connection) throws SQLException {
+    static boolean makeIdle(Connection connection) throws SQLException {
         TransactionState state =
                 driver(connection).map(BaseConnection::getTransactionState).orElse(TransactionState.IDLE);
         if (state != TransactionState.OPEN || connection.getAutoCommit()) {

@@ -19,34 +19,22 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Acquires, renews and releases readers. One reader takes the same statement as many. Thread-safe. */
-final class ReadOperations implements Leases.OfReaders {
+/**
+ * Acquires, renews and releases readers. One reader takes the same statement as many. Thread-safe.
+ *
+ * @param groupStarted gets each lock whose group has started while clients wait
+ */
+record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<LockName> groupStarted)
+        implements Leases.OfReaders {
 
     /** The TTL that removes a reader. */
     private static final long NO_TTL = 0;
 
-    private final ServerCapabilities capabilities;
-    private final ConnectionErrors errors;
-    private final Consumer<LockName> groupStarted;
-    private final NamedStatement acquire;
-    private final NamedStatement change;
-    private final NamedStatement holdBack;
-
-    /** @param groupStarted gets each lock whose group has started while clients wait */
-    ReadOperations(
-            ReadSql sql, ServerCapabilities capabilities, ConnectionErrors errors, Consumer<LockName> groupStarted) {
-        this.capabilities = capabilities;
-        this.errors = errors;
-        this.groupStarted = groupStarted;
-        this.acquire = NamedStatement.of(sql.acquire());
-        this.change = NamedStatement.of(sql.change());
-        this.holdBack = NamedStatement.of(sql.holdBack());
-    }
-
     @Override
     public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.checkForReaders(connection);
-        return acquire.execute(connection, LeaseOperations.toAcquire(List.of(request), deadline), this::acquisition)
+        table.capabilities().checkForReaders(connection);
+        return table.statement(ReadSql.ACQUIRE)
+                .execute(connection, LeaseOperations.toAcquire(List.of(request), deadline), this::acquisition)
                 .orElse(Optional.of(GroupFormat.ASK_AGAIN))
                 .orElseThrow(() -> errors.tokensExhausted(request.name().value()));
     }
@@ -54,17 +42,18 @@ final class ReadOperations implements Leases.OfReaders {
     @Override
     public Map<String, Decision<Acquisition>> acquireAll(
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        capabilities.checkForReaders(connection);
-        return acquire.executeBySubject(
-                connection,
-                LeaseOperations.toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                row -> acquisition(row).map(Decision::of).orElseGet(Decision.Undecided::new));
+        table.capabilities().checkForReaders(connection);
+        return table.statement(ReadSql.ACQUIRE)
+                .executeBySubject(
+                        connection,
+                        LeaseOperations.toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
+                        row -> acquisition(row).map(Decision::of).orElseGet(Decision.Undecided::new));
     }
 
     @Override
     public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
-        return change.execute(
+        return table.checked(connection, ReadSql.CHANGE)
+                .execute(
                         connection,
                         PostgresBatchRenewal.parameters(List.of(request), LockRequest::ttlMicros, deadline),
                         RowReader::ownership)
@@ -73,8 +62,8 @@ final class ReadOperations implements Leases.OfReaders {
 
     @Override
     public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
-        return change.execute(connection, toRelease(List.of(request), deadline), RowReader::releaseResult)
+        return table.checked(connection, ReadSql.CHANGE)
+                .execute(connection, toRelease(List.of(request), deadline), RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
     }
 
@@ -82,17 +71,17 @@ final class ReadOperations implements Leases.OfReaders {
     @Override
     public Map<String, Decision<ReleaseResult>> releaseAll(
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
-        return change.executeBySubject(
-                connection,
-                toRelease(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                row -> Decision.of(RowReader.releaseResult(row)));
+        return table.checked(connection, ReadSql.CHANGE)
+                .executeBySubject(
+                        connection,
+                        toRelease(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
+                        row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     @Override
     public void holdBack(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        capabilities.check(connection);
-        holdBack.execute(connection, LeaseOperations.parameters(request, LockSql.lockTimeout(deadline)), row -> true);
+        table.checked(connection, ReadSql.HOLD_BACK)
+                .execute(connection, LeaseOperations.parameters(request, LockSql.lockTimeout(deadline)), row -> true);
     }
 
     /** A signal may precede the commit, because the requests of the signalled clients then wait for the row. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.spi.Fencing;
+
 /**
  * Parts that several SQL statements share. Functions and types have the schema {@code pg_catalog}, unless their name is a keyword,
  * because the {@code search_path} of a session may contain others of the same name.
@@ -71,21 +74,37 @@ final class SqlFragments {
               'polylock_' || pg_catalog.split_part(waiters[pg_catalog.cardinality(waiters)], ' ', 2), name)
             """;
 
-    private SqlFragments() {}
-
     /** The remaining seconds of the lease in a row. Infinite if it has no end, which only another program writes. */
-    static String remaining(String row) {
-        return """
-                pg_catalog.date_part('epoch', %s.expires_at)
-                - pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) AS remaining
-                """
-                .formatted(row);
-    }
+    static final String REMAINING =
+            """
+            pg_catalog.date_part('epoch', lock.expires_at)
+            - pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) AS remaining
+            """;
 
     /** The columns that {@link RowReader#holder} reads. */
-    static String holder(String row) {
-        return "%1$s.name, %1$s.owner::pg_catalog.text, %1$s.label, %1$s.token, %3$s AS now, %2$s"
-                .formatted(row, remaining(row), ReadSql.NOW);
+    static final String HOLDER =
+            "lock.name, lock.owner::pg_catalog.text, lock.label, lock.token, $NOW AS now, $REMAINING";
+
+    private SqlFragments() {}
+
+    /** Replaces the placeholders of a statement. */
+    static String expand(String sql, LockTable table) {
+        return sql.replace("$HOLDER", HOLDER)
+                .replace("$REMAINING", REMAINING)
+                .replace("$HELD", HELD)
+                .replace("$LEAST_TOKEN", NOW_AS_TOKEN)
+                .replace("$LAST_TOKEN", Long.toString(Fencing.TOKEN_LIMIT - 1))
+                .replace("$SETTINGS", SETTINGS)
+                .replace("$WAITER_SETTINGS", WAITER_SETTINGS)
+                .replace("$LEASE_KEY", LEASE_KEY)
+                .replace("$REQUESTED_TTL", REQUESTED_TTL)
+                .replace("$ROTATED_WAITERS", ROTATED_WAITERS)
+                .replace("$WITHOUT_WAITER", WITHOUT_WAITER)
+                .replace("$NOTIFY", NOTIFY)
+                .replace("$OWN_ADVISORY_LOCK", advisoryLock(":waiter"))
+                .replace("$MARK", ReadSql.MARK)
+                .replace("$NOW", ReadSql.NOW)
+                .replace("$TABLE", table.quoted());
     }
 
     /**

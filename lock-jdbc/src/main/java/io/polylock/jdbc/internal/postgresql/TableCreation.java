@@ -10,17 +10,13 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Creates the lock table if there is none. Other clients may do the same at the same time. */
-final class TableCreation {
+record TableCreation(LockTable table, OperationExecutor executor, PostgresErrors errors) {
 
     private static final Duration TIME_LIMIT = Duration.ofSeconds(10);
     private static final String FIND =
             """
             SELECT pg_catalog.to_regclass(:table) IS NOT NULL AS exists, pg_catalog.quote_ident(current_user) AS role
             """;
-
-    private final LockTable table;
-    private final OperationExecutor executor;
-    private final PostgresErrors errors;
 
     /**
      * The state before the creation.
@@ -29,12 +25,6 @@ final class TableCreation {
      * @param role the current role, quoted as in a statement
      */
     private record Found(boolean exists, String role) {}
-
-    TableCreation(LockTable table, OperationExecutor executor, PostgresErrors errors) {
-        this.table = table;
-        this.executor = executor;
-        this.errors = errors;
-    }
 
     /** The SQL that creates the table if there is none. */
     static String statement(LockTable table) {

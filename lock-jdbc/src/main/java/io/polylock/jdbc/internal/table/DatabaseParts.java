@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.connection.Dialect;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.Inspection;
 import io.polylock.spi.LockRequest;
 import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * The parts of a {@link SqlBackend} that differ between databases.
+ * The parts of a backend that differ between databases.
  *
  * @param description of the server and the table in messages
  * @param batches gets requests of one mode, at least one
@@ -19,17 +18,12 @@ import java.util.function.BiConsumer;
  */
 public record DatabaseParts(
         String description,
-        OperationExecutor executor,
+        Dialect dialect,
         Leases.OfWriters writers,
         Leases.OfReaders readers,
         BatchRenewal batches,
         BiConsumer<List<LockRequest>, Deadline> beforeRepetition,
         TableSignals signals,
-        Inspection inspection,
+        Holders holders,
         IdleRowCleanup.Step deletion,
-        Runnable tableCreation) {
-
-    Leases leasesOf(LockRequest request) {
-        return request.isRead() ? readers : writers;
-    }
-}
+        Runnable tableCreation) {}

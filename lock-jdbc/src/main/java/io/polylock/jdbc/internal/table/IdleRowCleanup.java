@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Deletes the rows of locks that were unused for the retention, in small batches. Skips locked rows. Thread-safe.
@@ -34,7 +35,7 @@ public final class IdleRowCleanup {
 
     private static final Duration CLOSE_BATCH_TIME_LIMIT = Duration.ofMillis(250);
 
-    private final Step step;
+    private final Supplier<Step> step;
     private final OperationExecutor executor;
     private final Duration retention;
     private final long periodNanos;
@@ -61,7 +62,7 @@ public final class IdleRowCleanup {
      */
     public record Batch(Optional<String> next, int deleted) {}
 
-    public IdleRowCleanup(Step step, OperationExecutor executor, Retention retention) {
+    public IdleRowCleanup(Supplier<Step> step, OperationExecutor executor, Retention retention) {
         this.step = step;
         this.executor = executor;
         this.retention = retention.duration();
@@ -122,8 +123,7 @@ public final class IdleRowCleanup {
     }
 
     private Batch deleteAfter(String name, Duration unusedFor, Duration timeLimit) {
-        return executor.runOnUnreservedConnection(
-                Deadline.in(timeLimit),
-                (connection, deadline) -> step.deleteAfter(connection, name, unusedFor, deadline));
+        return executor.runOnUnreservedConnection(Deadline.in(timeLimit), (connection, deadline) -> step.get()
+                .deleteAfter(connection, name, unusedFor, deadline));
     }
 }

@@ -14,6 +14,8 @@ import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
 
 /** What the batch renewals of all databases share. */
 public final class Renewals {
@@ -28,25 +30,28 @@ public final class Renewals {
                 .orElse(Duration.ZERO);
     }
 
-    /** Renews the leases of each mode in a batch of their own, all within one time limit. */
-    static List<RenewResult> byMode(List<LockRequest> requests, BatchRenewal batches) {
-        Deadline deadline = Deadline.in(timeLimit(requests));
+    /** Renews the leases of each mode in a batch of their own, one after the other. */
+    public static List<RenewResult> byMode(List<LockRequest> requests, BatchRenewal batches) {
         Map<LockMode, Iterator<RenewResult>> results = new EnumMap<>(LockMode.class);
+        requests.stream()
+                .collect(Collectors.groupingBy(LockRequest::mode))
+                .forEach((mode, batch) ->
+                        results.put(mode, batches.renewAll(batch).iterator()));
         return requests.stream()
-                .map(request -> results.computeIfAbsent(request.mode(), mode -> {
-                            List<LockRequest> batch = requests.stream()
-                                    .filter(other -> other.mode() == mode)
-                                    .toList();
-                            return batches.renewAll(until(deadline, batch)).iterator();
-                        })
-                        .next())
+                .map(request ->
+                        Objects.requireNonNull(results.get(request.mode())).next())
                 .toList();
     }
 
     /** The requests with the time that is left. */
     public static List<LockRequest> until(Deadline deadline, List<LockRequest> requests) {
-        Duration left = Duration.ofNanos(Math.max(1, deadline.remainingNanos()));
+        Duration left = timeLeft(deadline);
         return requests.stream().map(request -> request.withAnswerWithin(left)).toList();
+    }
+
+    /** The time limit of a request that ends at a deadline. It is positive. */
+    public static Duration timeLeft(Deadline deadline) {
+        return Duration.ofNanos(Math.max(1, deadline.remainingNanos()));
     }
 
     public static List<RenewResult> allFailed(List<LockRequest> requests, LockBackendException failure) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
@@ -22,33 +23,33 @@ class LockSqlTest {
     private static final Pattern FOREIGN_DIGIT = Pattern.compile("[\\p{Nd}&&[^0-9]]");
 
     static List<String> all() {
-        LockSql sql = new LockSql(LockTable.of("polylock"));
-        ReadSql read = new ReadSql(LockTable.of("polylock"));
-        return List.of(
-                read.acquire(),
-                read.change(),
-                read.changeUnlocked(),
-                sql.findOwners(ReadSql.IS_MEMBER),
-                read.holdBack(),
-                read.notifyEach(),
-                sql.acquire(),
-                sql.reacquire(),
-                sql.handOver(),
-                sql.renew(),
-                sql.renewAll(),
-                sql.renewUnlocked(),
-                sql.findOwners(),
-                sql.release(),
-                sql.inspect(),
-                sql.list(),
-                sql.revoke(),
-                sql.revokeAndNotify(),
-                sql.register(),
-                sql.unregister(),
-                sql.moveToFront(),
-                sql.notifyNext(),
-                sql.deleteIdle(),
-                SessionSettings.PREFIX);
+        return Stream.of(
+                        ReadSql.ACQUIRE,
+                        ReadSql.CHANGE,
+                        ReadSql.CHANGE_UNLOCKED,
+                        ReadSql.FIND_OWNERS,
+                        ReadSql.HOLD_BACK,
+                        ReadSql.NOTIFY_EACH,
+                        LockSql.ACQUIRE,
+                        LockSql.REACQUIRE,
+                        LockSql.HAND_OVER,
+                        LockSql.RENEW,
+                        LockSql.RENEW_ALL,
+                        LockSql.RENEW_UNLOCKED,
+                        LockSql.FIND_OWNERS,
+                        LockSql.RELEASE,
+                        LockSql.INSPECT,
+                        LockSql.LIST,
+                        LockSql.REVOKE,
+                        LockSql.REVOKE_AND_NOTIFY,
+                        LockSql.REGISTER,
+                        LockSql.UNREGISTER,
+                        LockSql.MOVE_TO_FRONT,
+                        LockSql.NOTIFY_NEXT,
+                        LockSql.DELETE_IDLE,
+                        SessionSettings.PREFIX)
+                .map(sql -> SqlFragments.expand(sql, LockTable.of("polylock")))
+                .toList();
     }
 
     @Test

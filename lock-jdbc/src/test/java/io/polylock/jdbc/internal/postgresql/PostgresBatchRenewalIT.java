@@ -77,7 +77,8 @@ class PostgresBatchRenewalIT {
             execute(admin, "SELECT FROM public.polylock FOR UPDATE");
             execute(admin, "UPDATE public.polylock SET owner = NULL WHERE name = 'ending'");
 
-            String statement = new LockSql(LockTable.of("public.polylock")).renewAll();
+            NamedStatement statement =
+                    NamedStatement.of(SqlFragments.expand(LockSql.RENEW_ALL, LockTable.of("public.polylock")));
             FutureTask<Set<String>> renewed = new FutureTask<>(
                     () -> PostgresBatchRenewal.renew(renewing, statement, leases, Deadline.in(Duration.ofMinutes(1))));
             new Thread(renewed).start();

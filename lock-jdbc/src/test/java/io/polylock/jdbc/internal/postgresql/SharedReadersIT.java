@@ -97,7 +97,7 @@ class SharedReadersIT {
                 .toList();
         leaving.forEach(reader -> token(backend.tryAcquire(reader)));
         String entry = " " + ReaderScenarios.entries(0, 1, 4_000_000_000_000_000L);
-        NamedStatement change = NamedStatement.of(new ReadSql(LockTable.of("polylock")).change());
+        NamedStatement change = NamedStatement.of(SqlFragments.expand(ReadSql.CHANGE, LockTable.of("polylock")));
         Map<String, Object> parameters =
                 PostgresBatchRenewal.parameters(leaving, reader -> 0L, Deadline.in(Duration.ofMinutes(1)));
         try (Admin joining = Admin.of(SERVER);

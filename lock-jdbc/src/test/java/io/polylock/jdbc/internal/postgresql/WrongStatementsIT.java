@@ -105,16 +105,16 @@ class WrongStatementsIT {
 
     /** The statements as the driver gets them. */
     private static List<String> statements() {
-        LockSql all = new LockSql(LockTable.of("polylock"));
         return Stream.of(
-                        all.acquire(),
-                        all.reacquire(),
-                        all.handOver(),
-                        all.renew(),
-                        all.renewAll(),
-                        all.release(),
-                        all.notifyNext(),
-                        all.register())
+                        LockSql.ACQUIRE,
+                        LockSql.REACQUIRE,
+                        LockSql.HAND_OVER,
+                        LockSql.RENEW,
+                        LockSql.RENEW_ALL,
+                        LockSql.RELEASE,
+                        LockSql.NOTIFY_NEXT,
+                        LockSql.REGISTER)
+                .map(statement -> SqlFragments.expand(statement, LockTable.of("polylock")))
                 .map(statement -> statement.replaceAll("(?<!:):[a-zA-Z]+", "?"))
                 .toList();
     }

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal;
+
+import io.polylock.LockBackendException;
+import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.connection.RowTurns;
+import io.polylock.jdbc.internal.connection.StatementQueue;
+import io.polylock.jdbc.internal.table.IdleRowCleanup;
+import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.ReleaseResult;
+import io.polylock.jdbc.internal.table.Renewals;
+import io.polylock.jdbc.internal.table.RunningRenewals;
+import io.polylock.jdbc.internal.table.TableSettings;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.AsyncRequests;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.Fencing;
+import io.polylock.spi.Handover;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
+import io.polylock.spi.RenewResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** Keeps locks in a table of any supported database. The mode of a request selects its statement. Thread-safe. */
+public final class SqlBackend implements LockBackend {
+
+    private static final Duration DETECTION_TIME_LIMIT = Duration.ofSeconds(10);
+
+    private final LockBackend front;
+    private final Runnable closeConnections;
+    private final DatabaseSelection database;
+    private final OperationExecutor executor;
+    private final StatementQueue<Acquisition> acquires;
+    private final StatementQueue<ReleaseResult> releases;
+    private final RowTurns<Ownership> readRenewals;
+    private final RowTurns<Boolean> holdBacks;
+    private final IdleRowCleanup cleanup;
+    private final RunningRenewals renewals;
+    private final List<BackendFeature> features = new ArrayList<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    /**
+     * Sends nothing yet.
+     *
+     * @param front the public backend that passes its requests to this one
+     */
+    public SqlBackend(LockBackend front, Target target, TableSettings settings) {
+        this.front = front;
+        this.closeConnections = target.connections().onClose();
+        this.database = new DatabaseSelection(target, settings);
+        this.executor = database.executor();
+        this.acquires = executor.acquireQueue((connection, requests, deadline) ->
+                leasesOf(requests.get(0)).acquireAll(connection, requests, deadline));
+        this.releases = executor.releaseQueue((connection, requests, deadline) ->
+                leasesOf(requests.get(0)).releaseAll(connection, requests, deadline));
+        this.readRenewals = executor.renewalTurns();
+        this.holdBacks = executor.unreservedTurns();
+        this.cleanup = new IdleRowCleanup(() -> database.get().deletion(), executor, settings.retention());
+        this.renewals = new RunningRenewals(executor, (repeated, deadline) -> database.await(deadline)
+                .beforeRepetition()
+                .accept(repeated, deadline));
+        features.add(new Features());
+        features.add(ReadLeases.of(front, this::holdBackReaders));
+        features.add(new SqlInspection(executor, () -> database.get().holders()));
+        if (target.connections().canListen()) {
+            features.add(new SqlSignals(database));
+        }
+    }
+
+    /** Creates the table if there is none. */
+    public void createTable() {
+        database.await(Deadline.in(DETECTION_TIME_LIMIT)).tableCreation().run();
+    }
+
+    /** Deletes the rows of locks that were unused for this time, and returns their number. */
+    public long deleteIdleRows(Duration retention) {
+        return cleanup.run(retention);
+    }
+
+    @Override
+    public Acquisition tryAcquire(LockRequest request) {
+        UnaryOperator<Acquisition> answered = acquiring(request);
+        return answered.apply(acquires.run(request, acquireAlone(request)));
+    }
+
+    /** Readers take turns, because hundreds of them may renew in one row. The only holder of an exclusive lock waits for nothing. */
+    @Override
+    public Ownership renew(LockRequest request) {
+        return renewals.run(request, sent -> {
+            OperationExecutor.Operation<Ownership> renewal =
+                    (connection, deadline) -> leasesOf(sent).renew(connection, sent, deadline);
+            return sent.isRead()
+                    ? readRenewals.run(sent, renewal)
+                    : executor.run(Deadline.in(sent.answerWithin()), renewal);
+        });
+    }
+
+    @Override
+    public Ownership release(LockRequest request) {
+        return released(request, releases.run(request, releaseAlone(request)));
+    }
+
+    /** Has turns of its own, because the readers of a busy lock would keep it waiting. */
+    private void holdBackReaders(LockRequest request) {
+        holdBacks.run(request, (connection, deadline) -> {
+            database.get().readers().holdBack(connection, request, deadline);
+            return true;
+        });
+    }
+
+    @Override
+    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        return BackendFeature.find(features, type);
+    }
+
+    @Override
+    public void close() {
+        if (closed.compareAndSet(false, true)) {
+            database.close();
+            cleanup.runAtClose();
+            executor.close();
+            closeConnections.run();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return database.toString();
+    }
+
+    private OperationExecutor.Operation<Acquisition> acquireAlone(LockRequest request) {
+        return (connection, deadline) -> leasesOf(request).acquire(connection, request, deadline);
+    }
+
+    /** To be called before an acquire request is sent. The result takes its answer. */
+    private UnaryOperator<Acquisition> acquiring(LockRequest request) {
+        Optional<Consumer<Acquisition>> signals =
+                database.known().map(parts -> parts.signals().acquiring(request));
+        return answer -> {
+            signals.ifPresent(waiting -> waiting.accept(answer));
+            cleanup.startIfDue(request.name());
+            return answer;
+        };
+    }
+
+    private Leases leasesOf(LockRequest request) {
+        return request.isRead() ? database.get().readers() : database.get().writers();
+    }
+
+    private OperationExecutor.Operation<ReleaseResult> releaseAlone(LockRequest request) {
+        return (connection, deadline) -> leasesOf(request).release(connection, request, deadline);
+    }
+
+    private Ownership released(LockRequest request, ReleaseResult result) {
+        database.get().signals().released(request, result);
+        return result.ownership();
+    }
+
+    private final class Features implements Fencing, Handover, BatchRenewal, AsyncRequests {
+
+        @Override
+        public LockBackend backend() {
+            return front;
+        }
+
+        @Override
+        public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
+            UnaryOperator<Acquisition> answered = acquiring(request);
+            return acquires.submit(request, acquireAlone(request)).thenApply(answered);
+        }
+
+        @Override
+        public CompletionStage<Ownership> release(LockRequest request) {
+            return releases.submit(request, releaseAlone(request)).thenApply(result -> released(request, result));
+        }
+
+        @Override
+        public Acquisition handOver(OwnerToken giver, LockRequest heir) {
+            return executor.run(
+                    Deadline.in(heir.answerWithin()),
+                    (connection, deadline) -> database.get().writers().handOver(connection, giver, heir, deadline));
+        }
+
+        @Override
+        public List<RenewResult> renewAll(List<LockRequest> requests) {
+            Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
+            return renewals.runAll(requests, sent -> Renewals.byMode(sent, batch -> renewBatch(batch, deadline)));
+        }
+
+        private List<RenewResult> renewBatch(List<LockRequest> batch, Deadline deadline) {
+            try {
+                return database.await(deadline).batches().renewAll(Renewals.until(deadline, batch));
+            } catch (LockBackendException e) {
+                return Renewals.allFailed(batch, e);
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal;
+
+import io.polylock.jdbc.internal.table.Renewals;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockName;
+import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.ReleaseSignals.Subscription;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The release signals of a database whose product may be unknown until the first connection. Thread-safe. */
+record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
+
+    @Override
+    public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
+        Deadline deadline = Deadline.in(answerWithin);
+        return database.await(deadline).signals().watch(name, listener, Renewals.timeLeft(deadline));
+    }
+
+    @Override
+    public Optional<Duration> leftToOthers(LockName name) {
+        return database.known().flatMap(parts -> parts.signals().leftToOthers(name));
+    }
+
+    @Override
+    public boolean passOn(LockName name, Duration answerWithin) {
+        Deadline deadline = Deadline.in(answerWithin);
+        return database.await(deadline).signals().passOn(name, Renewals.timeLeft(deadline));
+    }
+}
