@@ -134,13 +134,9 @@ final class RedissonInspection implements Inspection {
         List<ScriptCall> inspections =
                 locks.stream().map(lock -> ScriptCalls.inspect(lock)).toList();
         List<Holder> holders = new ArrayList<>();
-        List<ScriptExecutor.Result> found = executor.runBatched(inspections, deadline);
+        List<Object> found = executor.runBatched(inspections, deadline);
         for (int i = 0; i < found.size(); i++) {
-            if (found.get(i) instanceof ScriptExecutor.Result.Failed failed) {
-                throw failed.failure();
-            }
-            Object reply = ((ScriptExecutor.Result.Reply) found.get(i)).value();
-            parser.holder(reply, locks.get(i)).ifPresent(holders::add);
+            parser.holder(found.get(i), locks.get(i)).ifPresent(holders::add);
         }
         return holders;
     }

@@ -57,14 +57,6 @@ final class ScriptExecutor implements AutoCloseable {
     // guarded by this
     private Deadline nextReconnect = Deadline.in(Duration.ZERO);
 
-    /** The result of one script of several. */
-    sealed interface Result {
-
-        record Reply(Object value) implements Result {}
-
-        record Failed(LockBackendException failure) implements Result {}
-    }
-
     /**
      * Sends nothing yet.
      *
@@ -91,7 +83,7 @@ final class ScriptExecutor implements AutoCloseable {
      * Runs several scripts in few requests. If there are several masters, each script is a request of its own, because a batch goes to
      * one master.
      */
-    List<Result> runBatched(List<ScriptCall> calls, Deadline deadline) {
+    List<Object> runBatched(List<ScriptCall> calls, Deadline deadline) {
         connect(deadline);
         List<ScriptRequest> requests =
                 calls.stream().map(call -> new ScriptRequest(call, deadline)).toList();
@@ -105,17 +97,9 @@ final class ScriptExecutor implements AutoCloseable {
                             : part.stream().map(internals::sendDigest).toList());
         }
         // all repetitions are sent before the first of them is awaited
-        List<Supplier<Result>> results = sent.stream().map(this::firstStep).toList();
-        return results.stream().map(Supplier::get).toList();
-    }
-
-    private Supplier<Result> firstStep(Sent sent) {
-        try {
-            Progress progress = onReply(sent).next().get();
-            return () -> result(progress::finish);
-        } catch (LockBackendException e) {
-            return () -> new Result.Failed(e);
-        }
+        List<Progress> results =
+                sent.stream().map(each -> onReply(each).next().get()).toList();
+        return results.stream().map(Progress::finish).toList();
     }
 
     /**
@@ -250,8 +234,7 @@ final class ScriptExecutor implements AutoCloseable {
                 sent.onMissingAnswer().run();
             } else if (RedissonErrors.isFromReplica(e) && mayReconnect()) {
                 // waits, because the next request would take a connection before it is closed
-                String key = sent.request().call().lockKey();
-                Result unused = result(() -> await(internals.breakIdleConnections(key), deadline));
+                breakIdleConnections(sent.request());
             }
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
@@ -268,11 +251,11 @@ final class ScriptExecutor implements AutoCloseable {
         return true;
     }
 
-    private static Result result(Supplier<Object> reply) {
+    private void breakIdleConnections(ScriptRequest request) {
         try {
-            return new Result.Reply(reply.get());
+            Object unused = await(internals.breakIdleConnections(request.call().lockKey()), request.deadline());
         } catch (LockBackendException e) {
-            return new Result.Failed(e);
+            // The request has failed already.
         }
     }
 }

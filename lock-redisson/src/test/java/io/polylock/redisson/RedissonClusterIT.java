@@ -19,6 +19,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.RenewResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,7 +200,9 @@ class RedissonClusterIT {
 
         assertThat(seen)
                 .containsAll(held.stream().map(each -> each.name().value()).toList());
-        assertThat(backend.feature(BatchRenewal.class)).isEmpty(); // because a replica has to acknowledge each renewal
+        assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(held))
+                .hasSameSizeAs(held)
+                .containsOnly(new RenewResult.Answered(Ownership.HELD));
     }
 
     private static Inspection inspection() {

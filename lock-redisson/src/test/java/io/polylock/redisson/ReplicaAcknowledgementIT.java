@@ -10,14 +10,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -121,6 +124,26 @@ class ReplicaAcknowledgementIT {
                 .allSatisfy(failure -> assertThat(failure).hasMessageContaining("no replica of"));
         readers.holdBackReaders(reader);
         assertThat(readers.releaseRead(reader)).isEqualTo(Ownership.HELD);
+    }
+
+    @Test
+    void oneWaitServesABatchOfRenewalsAndNoneCountsWithoutIt() {
+        BatchRenewal renewal = backend.feature(BatchRenewal.class).orElseThrow();
+        LockRequest reader = fresh("read").withMode(LockMode.READ);
+        token(backend.tryAcquire(reader));
+        List<LockRequest> leases = List.of(held, reader);
+        RenewResult renewed = new RenewResult.Answered(Ownership.HELD);
+        operator.scriptFlush();
+        assertThat(renewal.renewAll(leases)).containsExactly(renewed, renewed);
+
+        operator.configResetStat();
+        assertThat(renewal.renewAll(leases)).containsExactly(renewed, renewed);
+        assertThat(operator.info("commandstats")).contains("cmdstat_wait:calls=1,");
+
+        replica.pause();
+        assertThat(renewal.renewAll(leases)).hasSize(2).allSatisfy(result -> assertThat(result)
+                .isInstanceOfSatisfying(RenewResult.Failed.class, failed -> assertThat(failed.failure())
+                        .hasMessageContaining("no replica of")));
     }
 
     @Test
