@@ -238,13 +238,17 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
         Duration minHold = time().ttl().multipliedBy(3).dividedBy(2);
         FaultyBackend backend = clientForLeaseKind();
         LockManager manager = environment().manager(backend);
+        // closing needs a request, so only a long minimum hold tells a slow store from a manager that waits
+        assertAcquired(leaseKind()
+                        .of(manager.lock(environment().newLockName()).withMinHold(TestTime.LONG_TTL))
+                        .tryAcquire())
+                .close();
         DistributedLock lock = leaseKind()
                 .of(environment()
                         .lockWithoutRenewal(manager, environment().newLockName(), ttl)
                         .withMinHold(minHold));
         long start = time().nanos();
         leases().close(acquireWithin(minHold, lock));
-        long closing = time().nanos();
 
         threads()
                 .join(
@@ -254,9 +258,6 @@ abstract class ManagerCallRules extends WaitingRuleGroup {
                         }),
                         TestTime.TIMEOUT);
 
-        time().assertInTime(
-                        time().since(closing).compareTo(minHold.dividedBy(2)) < 0,
-                        "close() waited for the end of the minimum hold");
         LockRequest probe = environment().request(backend.lastAnsweredName(), TestTime.LONG_TTL);
         boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
         assertFalse(free, "closing the manager freed the lock");

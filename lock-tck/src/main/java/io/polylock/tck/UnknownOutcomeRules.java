@@ -417,6 +417,8 @@ abstract class UnknownOutcomeRules extends RuleGroup {
         backend.onAcquire = losingReplies(1);
         backend.onRelease = FaultyBackend.Fault.UNREACHABLE;
         assertUnknown(assertThrows(LockBackendException.class, lock::tryAcquire));
+        time().eventually("the undo is sent", TestTime.TIMEOUT, () -> backend.releases.get() > 0);
+        time().elapse(Duration.ofMillis(20)); // enough time for the manager to learn of its failure
 
         assertUnknown(assertThrows(LockBackendException.class, lock::tryAcquire, "a second attempt"));
         for (Duration wait : List.of(Duration.ZERO, TestTime.SHORT_WAIT)) {

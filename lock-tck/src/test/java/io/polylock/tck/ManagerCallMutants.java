@@ -119,6 +119,24 @@ final class ManagerCallMutants {
                         "leaves a lock with a minimum hold to its TTL when it is closed",
                         "MIN-2",
                         backend -> backend),
+                ofEngine(
+                        "C06c",
+                        "waits for half of each minimum hold when it is closed",
+                        "MIN-2",
+                        (backend, options, store) -> LockManager.of(
+                                new DelegatingBackend(backend) {
+                                    @Override
+                                    public void close() {
+                                        operator()
+                                                .list(Optional.empty(), 10, TestTime.TIMEOUT)
+                                                .holders()
+                                                .forEach(holder -> store.pass(holder.remaining()
+                                                        .orElse(Duration.ZERO)
+                                                        .dividedBy(2)));
+                                        super.close();
+                                    }
+                                },
+                                options)),
                 betweenEngineAndBackend(
                         "C07",
                         "does not free the lock of a thread with the last unlock",
