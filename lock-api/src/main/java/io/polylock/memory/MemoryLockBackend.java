@@ -27,7 +27,6 @@ import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
-import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +48,7 @@ public final class MemoryLockBackend implements LockBackend {
     private final Runnable whenClosed;
     private final Features features = new Features();
     private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
-    private final SplitPhase splitPhase = new MemorySplitPhase(this, features, features);
+    private final BackendFeature splitPhase = new MemorySplitPhase(this, features, features);
     private final Async async = new Async();
     private volatile boolean closed;
 

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Carries out each request at once and keeps its answer, because the store does not wait. Thread-safe. */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class MemorySplitPhase implements SplitPhase {
 
     private final LockBackend backend;

@@ -13,6 +13,7 @@ import java.util.Optional;
  * may throw any exception or return any answer. It must not damage stored data, and reading pages must still come to an
  * end.
  */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 public sealed interface BackendFeature
         permits Fencing,
                 Handover,

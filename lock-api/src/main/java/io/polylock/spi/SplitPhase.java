@@ -8,9 +8,11 @@ import java.util.Optional;
 /**
  * Sends a request and reads its answer later, so that one thread can ask several stores at the same time. Each method
  * sends the same request as the operation of the same name. It may wait for a connection, but not for the answer. The
- * operations of a feature work only if the backend declares that feature. A quorum does not use it, but
- * {@link AsyncQuorumMember}. Thread-safe.
+ * operations of a feature work only if the backend declares that feature. Thread-safe.
+ *
+ * @deprecated The library does not call it. The manager uses {@link AsyncRequests}, and a quorum {@link AsyncQuorumMember}.
  */
+@Deprecated
 public non-sealed interface SplitPhase extends BackendFeature {
 
     /**

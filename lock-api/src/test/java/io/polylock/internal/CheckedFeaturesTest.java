@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of the features that a manager returns: they refuse invalid arguments before the backend gets them. */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class CheckedFeaturesTest {
 
     private static final LockName NAME = new LockName("a");

@@ -40,6 +40,7 @@ import redis.clients.jedis.RedisClient;
 
 /** The ACL rules that docs/backends/redis.md lists are sufficient, and each of them is necessary. */
 @Tag("setup")
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class RedisAclIT {
 
     private static final String NAME = "orders/42";

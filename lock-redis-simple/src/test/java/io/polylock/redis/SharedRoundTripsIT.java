@@ -21,7 +21,6 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.SplitPhase;
-import io.polylock.spi.SplitPhase.Pending;
 import io.polylock.spi.Vote;
 import io.polylock.tck.FaultProxy;
 import java.time.Duration;
@@ -47,6 +46,7 @@ import redis.clients.jedis.Jedis;
  * Requests that would wait for a connection. The backend has one connection for acquire requests. A blocking request whose reply is held
  * occupies it, so that the following ones form one batch.
  */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class SharedRoundTripsIT {
 
     private static final Duration LONG = Duration.ofSeconds(30);
@@ -77,7 +77,7 @@ class SharedRoundTripsIT {
     void queuedRequestsAreAllWrittenBeforeTheFirstReplyAndEachGetsItsOwn() {
         IntStream.range(0, 20).forEach(i -> redis.set("lock:" + 3 * i, "another owner"));
         CompletionStage<Acquisition> occupier = occupy();
-        List<Pending<Acquisition>> queued = queue(60);
+        List<SplitPhase.Pending<Acquisition>> queued = queue(60);
         proxy.faults().holdNextReply();
 
         finish(occupier);
@@ -110,8 +110,9 @@ class SharedRoundTripsIT {
     @Test
     void aRequestWhoseDeadlinePassesInTheQueueIsNeverWritten() {
         CompletionStage<Acquisition> occupier = occupy();
-        Pending<Acquisition> unread = requests.tryAcquire(fresh("unread").withAnswerWithin(Duration.ofMillis(10)));
-        Pending<Acquisition> patient = acquire("patient");
+        SplitPhase.Pending<Acquisition> unread =
+                requests.tryAcquire(fresh("unread").withAnswerWithin(Duration.ofMillis(10)));
+        SplitPhase.Pending<Acquisition> patient = acquire("patient");
 
         assertThat(outcome(requests.tryAcquire(fresh("hasty").withAnswerWithin(Duration.ofMillis(20)))))
                 .isEqualTo(Outcome.NOT_APPLIED);
@@ -128,8 +129,8 @@ class SharedRoundTripsIT {
         redis.set("lock:taken", "another owner");
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
-        Pending<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
-        Pending<Acquisition> patient = acquire("taken");
+        SplitPhase.Pending<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
+        SplitPhase.Pending<Acquisition> patient = acquire("taken");
         finish(occupier);
         awaitLock("hasty");
 
@@ -142,11 +143,11 @@ class SharedRoundTripsIT {
     @Test
     void aBrokenConnectionMakesOnlyTheWrittenRequestsUnknown() {
         CompletionStage<Acquisition> occupier = occupy();
-        List<Pending<Acquisition>> written = queue(5);
+        List<SplitPhase.Pending<Acquisition>> written = queue(5);
         proxy.faults().holdNextReply();
         finish(occupier);
         awaitLock("4");
-        Pending<Acquisition> waiting = acquire("waiting");
+        SplitPhase.Pending<Acquisition> waiting = acquire("waiting");
 
         proxy.faults().cut();
 
@@ -157,14 +158,14 @@ class SharedRoundTripsIT {
     @Test
     void anInterruptWithdrawsOnlyItsOwnRequest() {
         CompletionStage<Acquisition> occupier = occupy();
-        Pending<Acquisition> before = acquire("0");
+        SplitPhase.Pending<Acquisition> before = acquire("0");
 
         Thread.currentThread().interrupt();
         Outcome outcome = failure(() -> backend.tryAcquire(fresh("1"))).outcome();
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(outcome).isEqualTo(Outcome.NOT_APPLIED);
-        Pending<Acquisition> after = acquire("2");
+        SplitPhase.Pending<Acquisition> after = acquire("2");
         finish(occupier);
         token(answer(before));
         token(answer(after));
@@ -174,7 +175,7 @@ class SharedRoundTripsIT {
     @Test
     void anInterruptDoesNotLoseTheReplyToAWrittenRequest() {
         CompletionStage<Acquisition> occupier = occupy();
-        Pending<Acquisition> written = acquire("written");
+        SplitPhase.Pending<Acquisition> written = acquire("written");
         proxy.faults().holdNextReply();
         finish(occupier);
         awaitLock("written");
@@ -212,7 +213,7 @@ class SharedRoundTripsIT {
     @Test
     void anErrorAndAnEmptyScriptCacheAffectNoOtherRequest() {
         CompletionStage<Acquisition> occupier = occupy();
-        List<Pending<Acquisition>> queued = queue(3);
+        List<SplitPhase.Pending<Acquisition>> queued = queue(3);
         redis.aclSetUser("default", "resetkeys", "~*lock:0*", "~*lock:2*");
         redis.scriptFlush();
 
@@ -228,7 +229,7 @@ class SharedRoundTripsIT {
         LockRequest held = fresh("held");
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
-        List<Pending<Acquisition>> queued = queue(16_384);
+        List<SplitPhase.Pending<Acquisition>> queued = queue(16_384);
 
         LockBackendException full = failure(() -> backend.tryAcquire(fresh("one more")));
 
@@ -248,10 +249,10 @@ class SharedRoundTripsIT {
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
-        Pending<Ownership> unanswered = requests.release(held);
+        SplitPhase.Pending<Ownership> unanswered = requests.release(held);
         until(LONG, () -> !redis.exists("lock:held"));
 
-        Pending<Ownership> queued = requests.release(fresh(OCCUPIER));
+        SplitPhase.Pending<Ownership> queued = requests.release(fresh(OCCUPIER));
 
         finish(occupier);
         assertThat(queued.answer(LONG)).contains(Ownership.OTHER_OWNER);
@@ -278,7 +279,7 @@ class SharedRoundTripsIT {
         token(backend.tryAcquire(giver));
         CompletionStage<Acquisition> occupier = occupy();
 
-        Pending<Vote.Join> join = requests.join(fresh("held"), Optional.of(giver.owner()));
+        SplitPhase.Pending<Vote.Join> join = requests.join(fresh("held"), Optional.of(giver.owner()));
 
         assertThat(join.answer(LONG)).containsInstanceOf(Vote.Joined.class);
         finish(occupier);
@@ -317,7 +318,7 @@ class SharedRoundTripsIT {
         token(Stages.answer(occupier));
     }
 
-    private List<Pending<Acquisition>> queue(int count) {
+    private List<SplitPhase.Pending<Acquisition>> queue(int count) {
         return IntStream.range(0, count).mapToObj(i -> acquire("" + i)).toList();
     }
 
@@ -336,7 +337,7 @@ class SharedRoundTripsIT {
         return reads;
     }
 
-    private Pending<Acquisition> acquire(String name) {
+    private SplitPhase.Pending<Acquisition> acquire(String name) {
         return requests.tryAcquire(fresh(name));
     }
 
@@ -344,11 +345,11 @@ class SharedRoundTripsIT {
         until(LONG, () -> redis.exists("lock:" + name));
     }
 
-    private static Acquisition answer(Pending<Acquisition> pending) {
+    private static Acquisition answer(SplitPhase.Pending<Acquisition> pending) {
         return pending.answer(LONG).orElseThrow();
     }
 
-    private static Outcome outcome(Pending<Acquisition> pending) {
+    private static Outcome outcome(SplitPhase.Pending<Acquisition> pending) {
         return failure(() -> answer(pending)).outcome();
     }
 }

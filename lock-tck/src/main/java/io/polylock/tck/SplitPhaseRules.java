@@ -11,7 +11,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.SplitPhase;
-import io.polylock.spi.SplitPhase.Pending;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,13 +21,14 @@ import org.junit.jupiter.api.Test;
 
 /** SPL: requests whose answers are read later. */
 @BackendRule
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 abstract class SplitPhaseRules extends RuleGroup {
 
     SplitPhaseRules(Supplier<TckEnvironment> environment) {
         super(environment);
     }
 
-    private static <T> T answer(Pending<T> pending) {
+    private static <T> T answer(SplitPhase.Pending<T> pending) {
         return pending.answer(TestTime.TIMEOUT).orElseThrow();
     }
 
@@ -43,10 +43,10 @@ abstract class SplitPhaseRules extends RuleGroup {
         LockRequest free = environment().request(freeLock(backend), TestTime.LONG_TTL);
         LockRequest otherOwner = environment().request(held.name().value(), TestTime.LONG_TTL);
 
-        Pending<Acquisition> granted = split.tryAcquire(free);
-        Pending<Acquisition> contended = split.tryAcquire(otherOwner);
-        Pending<Ownership> otherOwners = split.renew(otherOwner);
-        Pending<Ownership> own = split.renew(held);
+        SplitPhase.Pending<Acquisition> granted = split.tryAcquire(free);
+        SplitPhase.Pending<Acquisition> contended = split.tryAcquire(otherOwner);
+        SplitPhase.Pending<Ownership> otherOwners = split.renew(otherOwner);
+        SplitPhase.Pending<Ownership> own = split.renew(held);
 
         assertHeld(answer(own));
         assertEquals(Ownership.OTHER_OWNER, answer(otherOwners));
@@ -69,7 +69,7 @@ abstract class SplitPhaseRules extends RuleGroup {
                 .withAnswerWithin(Duration.ofSeconds(10));
         assertGranted(answer(split.tryAcquire(owner)));
         environment().faults().pause();
-        Pending<Ownership> pending;
+        SplitPhase.Pending<Ownership> pending;
         try {
             long start = time().nanos();
             pending = assertDoesNotThrow(() -> split.renew(owner), "sending a renewal to a store that hangs");
@@ -99,7 +99,7 @@ abstract class SplitPhaseRules extends RuleGroup {
         Duration bound = Duration.ofMillis(300);
         environment().faults().pause();
         try {
-            Pending<Ownership> pending = split.renew(owner.withAnswerWithin(bound));
+            SplitPhase.Pending<Ownership> pending = split.renew(owner.withAnswerWithin(bound));
             Outcome outcome = failureWithin(bound, () -> pending.answer(Duration.ofMinutes(1)))
                     .outcome();
             assertEquals(Outcome.UNKNOWN, outcome);

@@ -37,6 +37,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Backends with a defect in a feature. */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class FeatureMutants {
 
     private FeatureMutants() {}

@@ -32,6 +32,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A client of a {@link SimulatedStore}, which sends all requests by a {@link SimulatedConnection}. Thread-safe. */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class SimulatedClient implements LockBackend {
 
     final SimulatedConnection connection;

@@ -6,7 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
-import io.polylock.spi.SplitPhase.Pending;
+import io.polylock.spi.SplitPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +20,7 @@ import java.util.function.Supplier;
  * The connections of one client to a {@link SimulatedStore}, with their faults: reusable connections for requests, and one for release
  * signals. Thread-safe.
  */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class SimulatedConnection {
 
     /** A connection that was idle for this time is checked before its next request. */
@@ -70,7 +71,7 @@ final class SimulatedConnection {
     }
 
     /** Sends a request whose answer is read later. */
-    <T> Pending<T> start(Duration bound, Supplier<T> step) {
+    <T> SplitPhase.Pending<T> start(Duration bound, Supplier<T> step) {
         long end = store.clock.nanoTime() + bound.toNanos();
         takeConnection(end);
         SimulatedRequest<T> request = new SimulatedRequest<>(step);

@@ -2,6 +2,7 @@
 package io.polylock.internal.lease;
 
 import io.polylock.LockEvent.UndoStep;
+import io.polylock.LockMode;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
@@ -69,11 +70,13 @@ public final class UndoQueue {
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
+        // A blocking release moves to a request thread anyway.
+        Executor starter = sender.store().asyncRequests(LockMode.WRITE).isPresent() ? threads : Runnable::run;
         this.limiters = new ServerLimiters(
                 sender.store(),
                 (server, unassigned) -> answeringServers.contains(server) ? MOST_TOGETHER : 1,
                 1,
-                () -> threads);
+                () -> starter);
     }
 
     /** Starts to undo an acquire request that the store may have granted, unless its undo is running already. */

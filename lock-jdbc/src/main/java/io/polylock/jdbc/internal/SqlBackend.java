@@ -6,7 +6,7 @@ import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.jdbc.internal.connection.RowTurns;
 import io.polylock.jdbc.internal.connection.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
-import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.Renewals;
 import io.polylock.jdbc.internal.table.RunningRenewals;
@@ -155,7 +155,7 @@ public final class SqlBackend implements LockBackend {
         };
     }
 
-    private Leases leasesOf(LockRequest request) {
+    private LeaseStatements leasesOf(LockRequest request) {
         return request.isRead() ? database.get().readers() : database.get().writers();
     }
 
@@ -196,12 +196,14 @@ public final class SqlBackend implements LockBackend {
         @Override
         public List<RenewResult> renewAll(List<LockRequest> requests) {
             Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
-            return renewals.runAll(requests, sent -> Renewals.byMode(sent, batch -> renewBatch(batch, deadline)));
+            return Renewals.byMode(requests, batch -> renewBatch(batch, deadline));
         }
 
         private List<RenewResult> renewBatch(List<LockRequest> batch, Deadline deadline) {
             try {
-                return database.await(deadline).batches().renewAll(Renewals.until(deadline, batch));
+                return renewals.runAll(
+                        Renewals.until(deadline, batch),
+                        sent -> database.await(deadline).batches().renewAll(Renewals.until(deadline, sent)));
             } catch (LockBackendException e) {
                 return Renewals.allFailed(batch, e);
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.connection;
 
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -38,7 +39,10 @@ final class RowMarks {
         return (connection, deadline) -> {
             try {
                 T result = operation.run(connection, deadline);
-                mark(name, State.ORDINARY);
+                // A refusal may come from a snapshot, and then shows nothing about a lock on the row.
+                if (!(result instanceof Acquisition.Contended && isLocked(name))) {
+                    mark(name, State.ORDINARY);
+                }
                 return result;
             } catch (SQLException e) {
                 if (hasWaitedForRow.test(e)) {

@@ -3,7 +3,7 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.jdbc.internal.connection.Decision;
-import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
@@ -24,7 +24,7 @@ import java.util.OptionalLong;
  */
 record MySqlLeases(
         MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals, SharedWrites shared)
-        implements Leases.OfWriters {
+        implements LeaseStatements.OfWriters {
 
     /** A token is at least the time in microseconds. A smaller key is that of an AUTO_INCREMENT column that was added after the check. */
     static final long LEAST_TOKEN = 1L << 40;

@@ -5,8 +5,9 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.connection.BorrowedConnection;
 import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.connection.NotSentException;
 import io.polylock.jdbc.internal.table.GroupFormat;
-import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
@@ -28,7 +29,7 @@ import java.util.Optional;
  * after a release that leaves other entries, for a waiting writer, and when a group has no room for another entry.
  */
 record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases, SharedWrites shared)
-        implements Leases.OfReaders {
+        implements LeaseStatements.OfReaders {
 
     private static final Acquisition NO_ROOM = MySqlLeases.contendedFor(0);
 
@@ -41,12 +42,15 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
         if (answer.isPresent()) {
             return answer.get();
         }
-        Collection<LockRow> row = read(connection, List.of(request), deadline);
-        Optional<Acquisition> refusal = row.stream().findFirst().flatMap(LockRow::refusalOfReader);
+        Optional<LockRow> row =
+                read(connection, List.of(request), deadline).stream().findFirst();
+        Optional<Acquisition> refusal = row.flatMap(LockRow::refusalOfReader);
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        compact(connection, row, deadline);
+        if (row.isPresent()) {
+            compact(connection, row.get(), deadline, deadline);
+        }
         return decided(connection, sql, request, deadline).orElse(GroupFormat.ASK_AGAIN);
     }
 
@@ -64,7 +68,7 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
                 connection, table.readStatements(connection, deadline).release(request), deadline);
         ReleaseResult result = leases.result(connection, key, request, deadline);
         if (key != ReadStatements.ENDED && result != ReleaseResult.ABSENT) {
-            tryToCompact(connection, List.of(request), deadline);
+            tryToCompact(connection, List.of(request), deadline, deadline);
         }
         return result;
     }
@@ -86,7 +90,7 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
                                 && answer.result() == ReleaseResult.OTHERS_WAIT)
                 .toList();
         if (!besideOthers.isEmpty()) {
-            tryToCompact(connection, besideOthers, end);
+            tryToCompact(connection, besideOthers, end, deadline);
         }
         return decisions;
     }
@@ -94,10 +98,9 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
     /** Also compacts, because a failed compaction may have left the lock to a reader that is gone. */
     @Override
     public void holdBack(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        timed.update(
-                connection, table.statements(connection, deadline).forReaders().holdBack(request), deadline);
-        if (table.hasColumnForReaders()) {
-            tryToCompact(connection, List.of(request), deadline);
+        BoundSql sql = table.statements(connection, deadline).forReaders().holdBack(request);
+        if (timed.update(connection, sql, deadline).count() > 0) {
+            tryToCompact(connection, List.of(request), deadline, deadline);
         }
     }
 
@@ -107,15 +110,36 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
         return leases.grant(connection, sql, request, deadline).filter(answer -> !answer.equals(NO_ROOM));
     }
 
-    /** Takes half of the remaining time at most. A failure is only logged, because the requests themselves have succeeded. */
-    private void tryToCompact(Connection connection, List<LockRequest> requests, Deadline end) {
-        Deadline deadline = end.share(2, Duration.ZERO);
+    /** Waits for rows for half of the time until {@code end}. The failure for one row does not keep the others from being compacted. */
+    private void tryToCompact(Connection connection, List<LockRequest> requests, Deadline end, Deadline deadline)
+            throws SQLException {
+        Deadline onServer = end.share(2, Duration.ZERO);
+        Collection<LockRow> rows = List.of();
         try {
-            compact(connection, read(connection, requests, deadline), deadline);
+            rows = onServer.hasPassed() ? rows : read(connection, requests, deadline);
         } catch (SQLException | LockBackendException e) {
-            SafeLog.log(Level.DEBUG, "the readers of a lock were not compacted", e);
-            BorrowedConnection.abort(connection); // the answer may still arrive
+            ignoreIfEnded(connection, e);
         }
+        for (LockRow row : rows) {
+            try {
+                compact(connection, row, onServer, deadline);
+            } catch (SQLException | LockBackendException e) {
+                ignoreIfEnded(connection, e);
+            }
+        }
+    }
+
+    /**
+     * Only logs a failure, because the requests themselves have succeeded. Throws it if the statement may still run on the server, so that
+     * its session is counted.
+     */
+    private static void ignoreIfEnded(Connection connection, Exception failure) throws SQLException {
+        if (failure instanceof NotSentException) {
+            BorrowedConnection.abort(connection);
+        } else if (failure instanceof SQLException e && e.getErrorCode() <= 0 && !MySqlErrors.isCancellation(e)) {
+            throw e;
+        }
+        SafeLog.log(Level.DEBUG, "the readers of a lock were not compacted", failure);
     }
 
     private Collection<LockRow> read(Connection connection, List<LockRequest> requests, Deadline deadline)
@@ -128,12 +152,9 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
                 .values();
     }
 
-    private void compact(Connection connection, Collection<LockRow> rows, Deadline deadline) throws SQLException {
-        for (LockRow row : rows) {
-            if (row.needsCompaction()) {
-                timed.update(
-                        connection, table.readStatements(connection, deadline).compact(row), deadline);
-            }
+    private void compact(Connection connection, LockRow row, Deadline onServer, Deadline deadline) throws SQLException {
+        if (row.needsCompaction()) {
+            timed.update(connection, table.readStatements(connection, deadline).compact(row), onServer, deadline);
         }
     }
 }

@@ -147,11 +147,6 @@ final class MySqlTable {
         return Set.copyOf(timed.query(connection, query, deadline, row -> LockRow.text(row, 1)));
     }
 
-    /** By the last check. */
-    boolean hasColumnForReaders() {
-        return checked.filter(found -> found.changeForReaders().isEmpty()).isPresent();
-    }
-
     boolean isOnGalera() {
         return server.filter(Server::isGalera).isPresent();
     }

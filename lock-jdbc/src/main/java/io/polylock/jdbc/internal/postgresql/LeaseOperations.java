@@ -5,7 +5,7 @@ import static io.polylock.jdbc.internal.postgresql.PostgresBatchRenewal.texts;
 
 import io.polylock.jdbc.internal.connection.BorrowedConnection;
 import io.polylock.jdbc.internal.connection.Decision;
-import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
  * hand-over count from before their wait for the row. The holder counts from before its request, so it never relies on a lease for longer
  * than the row says.
  */
-final class LeaseOperations implements Leases.OfWriters {
+final class LeaseOperations implements LeaseStatements.OfWriters {
 
     /** The part of the TTL by which a wait for the row may shorten a new lease. */
     private static final int TTL_PARTS = 10;

@@ -13,11 +13,14 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -31,6 +34,8 @@ record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, Pos
 
     /** How long one locked row may delay the other renewals. Longer than an operation on a lock keeps its row locked. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(100);
+
+    private static final Duration LONGEST_TURNS = Duration.ofSeconds(2);
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
@@ -64,10 +69,36 @@ record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, Pos
         } catch (LockBackendException e) {
             // a statement that took most of the time has waited for the whole table, and would do so again
             if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
-                return renew(isRead ? ReadSql.CHANGE_UNLOCKED : LockSql.RENEW_UNLOCKED, requests, deadline);
+                Set<String> renewed =
+                        renew(isRead ? ReadSql.CHANGE_UNLOCKED : LockSql.RENEW_UNLOCKED, requests, deadline);
+                return isRead && renewed.isEmpty() ? renewInTurn(requests, deadline) : renewed;
             }
             throw e;
         }
+    }
+
+    /** The row of a busy group may never be unlocked. A batch with only such rows waits for each, because no other lease waits for it. */
+    private Set<String> renewInTurn(List<LockRequest> readers, Deadline deadline) {
+        Deadline end = deadline.share(2, Duration.ZERO).within(LONGEST_TURNS);
+        Queue<List<LockRequest>> groups = new ArrayDeque<>(readers.stream()
+                .collect(Collectors.groupingBy(LockRequest::name))
+                .values());
+        Set<String> renewed = new HashSet<>();
+        while (!groups.isEmpty() && !end.hasPassed()) {
+            Deadline waitEnd = end.share(groups.size(), LONGEST_WAIT);
+            List<LockRequest> group = groups.remove();
+            try {
+                renewed.addAll(executor.run(
+                        deadline,
+                        (connection, untilDeadline) ->
+                                renew(connection, table.checked(connection, ReadSql.CHANGE), group, waitEnd)));
+            } catch (LockBackendException e) {
+                if (!PostgresErrors.isRowLocked(e)) {
+                    throw e;
+                }
+            }
+        }
+        return renewed;
     }
 
     private Set<String> renew(String sql, List<LockRequest> requests, Deadline deadline) {

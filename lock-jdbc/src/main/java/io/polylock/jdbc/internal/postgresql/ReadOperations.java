@@ -4,7 +4,7 @@ package io.polylock.jdbc.internal.postgresql;
 import io.polylock.jdbc.internal.connection.ConnectionErrors;
 import io.polylock.jdbc.internal.connection.Decision;
 import io.polylock.jdbc.internal.table.GroupFormat;
-import io.polylock.jdbc.internal.table.Leases;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * @param groupStarted gets each lock whose group has started while clients wait
  */
 record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<LockName> groupStarted)
-        implements Leases.OfReaders {
+        implements LeaseStatements.OfReaders {
 
     /** The TTL that removes a reader. */
     private static final long NO_TTL = 0;

@@ -19,8 +19,8 @@ import java.util.function.BiConsumer;
 public record DatabaseParts(
         String description,
         Dialect dialect,
-        Leases.OfWriters writers,
-        Leases.OfReaders readers,
+        LeaseStatements.OfWriters writers,
+        LeaseStatements.OfReaders readers,
         BatchRenewal batches,
         BiConsumer<List<LockRequest>, Deadline> beforeRepetition,
         TableSignals signals,

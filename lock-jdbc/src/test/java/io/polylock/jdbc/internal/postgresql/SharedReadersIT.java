@@ -13,10 +13,12 @@ import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -86,6 +88,33 @@ class SharedReadersIT {
     void batchesOfTwoClientsInOppositeOrdersSucceed() {
         try (LockBackend other = PatientUrl.backend(SERVER.url())) {
             scenarios().batchesOfTwoClientsInOppositeOrdersSucceed(other);
+        }
+    }
+
+    /** The other clients of a busy group keep its row locked for longer than a batch usually waits. */
+    @Test
+    void aBatchOfOneBusyGroupWaitsForItsTurn() {
+        List<LockRequest> readers = Stream.of("a", "a")
+                .map(name -> fresh(name).withMode(LockMode.READ))
+                .toList();
+        readers.forEach(reader -> token(backend.tryAcquire(reader)));
+        String waitsLong =
+                "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND now() - query_start > interval '0.3 s'";
+        try (Admin busy = Admin.of(SERVER)) {
+            busy.run("BEGIN", "SELECT FROM polylock FOR UPDATE");
+            CompletableFuture<Void> commit = CompletableFuture.runAsync(
+                    () -> {
+                        Eventually.until(Duration.ofSeconds(30), () -> admin.number(waitsLong) > 0);
+                        busy.run("COMMIT");
+                    },
+                    task -> new Thread(task).start());
+
+            // A pause of this JVM may make a wait end before the commit.
+            BatchRenewal renewal = backend.feature(BatchRenewal.class).orElseThrow();
+            RenewResult renewed = new RenewResult.Answered(Ownership.HELD);
+            Eventually.until(
+                    Duration.ofSeconds(30), () -> renewal.renewAll(readers).equals(List.of(renewed, renewed)));
+            assertThat(commit).succeedsWithin(Duration.ofSeconds(30));
         }
     }
 

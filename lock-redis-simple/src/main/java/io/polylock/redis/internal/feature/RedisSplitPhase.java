@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Sends requests as {@link RedisAsyncRequests} does, and lets the caller wait for their answers later. Thread-safe. */
+@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 public final class RedisSplitPhase implements SplitPhase {
 
     private final RedisAsyncRequests requests;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The statements of one database for the leases of one mode. Implementations are thread-safe. */
-public interface Leases {
+public interface LeaseStatements {
 
     Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException;
 
@@ -30,7 +30,7 @@ public interface Leases {
             Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException;
 
     /** The statements for exclusive leases. */
-    interface OfWriters extends Leases {
+    interface OfWriters extends LeaseStatements {
 
         /** Replaces the owner {@code giver} by the owner of the request. */
         Acquisition handOver(Connection connection, OwnerToken giver, LockRequest heir, Deadline deadline)
@@ -38,7 +38,7 @@ public interface Leases {
     }
 
     /** The statements for read leases. */
-    interface OfReaders extends Leases {
+    interface OfReaders extends LeaseStatements {
 
         /** See {@link io.polylock.spi.ReadLeases#holdBackReaders}. */
         void holdBack(Connection connection, LockRequest request, Deadline deadline) throws SQLException;
