@@ -203,7 +203,8 @@ public final class LockManager implements AutoCloseable {
      *   <li>New calls are refused, and waiting calls fail.
      *   <li>Holders have the rest of the close grace to release their leases. An interrupt ends the grace early and stays set.
      *   <li>Calls and releases that are running have the time limit of one request.
-     *   <li>So have the last requests, which release unused grants and let the store end minimum holds.
+     *   <li>So have the last requests, which release unused grants and let the store end minimum holds. While the store
+     *       answers them, they also have the rest of the close grace.
      *   <li>The remaining leases are lost with {@link LossCause#CLOSED}. The store keeps their locks until the TTL
      *       ends, so that running work stays protected.
      *   <li>Loss actions and listeners have one second each. Calls that still wait then are dropped.

@@ -334,13 +334,18 @@ public final class Engine {
     }
 
     private void closeWithin(Duration grace) {
+        long startNanos = clock.nanoTime();
         managerLifecycle.startClosing();
         boolean interrupted = false;
         try {
             managerLifecycle.awaitNoLeases(grace);
             managerLifecycle.awaitNoRequests(answerWithin);
             leaseReleaser.startLastRequests();
-            managerLifecycle.awaitTrackedRequests(answerWithin);
+            boolean goesOn = true;
+            while (goesOn) {
+                goesOn = managerLifecycle.awaitTrackedRequests(answerWithin)
+                        && clock.nanoTime() - startNanos < Checks.saturatedNanos(grace);
+            }
         } catch (InterruptedException e) {
             interrupted = true;
         }

@@ -27,6 +27,7 @@ final class ManagerLifecycle {
     private final Set<ActiveLease> leases = new LinkedHashSet<>();
     private final Set<RunningCall> calls = new LinkedHashSet<>();
     private int trackedRequests;
+    private long trackedAnswers;
     private boolean closing;
 
     /** A call that acquires a lock. Compared by identity. */
@@ -61,12 +62,13 @@ final class ManagerLifecycle {
         synchronized (this) {
             trackedRequests++;
         }
-        var unused = request.whenComplete((answer, failure) -> requestEnded());
-    }
-
-    private synchronized void requestEnded() {
-        trackedRequests--;
-        closerPause.wake();
+        var unused = request.whenComplete((answer, failure) -> {
+            synchronized (this) {
+                trackedRequests--;
+                trackedAnswers += failure == null ? 1 : 0;
+            }
+            closerPause.wake();
+        });
     }
 
     synchronized void requireOpen() {
@@ -113,9 +115,16 @@ final class ManagerLifecycle {
         await(() -> calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded), longest);
     }
 
-    /** Waits for the requests of {@link #track}. */
-    void awaitTrackedRequests(Duration longest) throws InterruptedException {
+    /** Waits for the requests of {@link #track}. Returns true if some are left although others have been answered meanwhile. */
+    boolean awaitTrackedRequests(Duration longest) throws InterruptedException {
+        long answersBefore;
+        synchronized (this) {
+            answersBefore = trackedAnswers;
+        }
         await(() -> trackedRequests == 0, longest);
+        synchronized (this) {
+            return trackedRequests > 0 && trackedAnswers > answersBefore;
+        }
     }
 
     private void await(BooleanSupplier condition, Duration longest) throws InterruptedException {

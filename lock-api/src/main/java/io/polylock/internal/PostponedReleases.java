@@ -11,12 +11,12 @@ import io.polylock.spi.Handover;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /**
  * Releases locks at the end of their minimum hold. A closing manager cannot wait for that, and no request shortens a TTL. So it replaces
@@ -37,43 +37,58 @@ final class PostponedReleases {
 
     void add(ActiveLease lease, Duration delay, Runnable afterRelease) {
         dueNanos.put(lease, context.clock().nanoTime() + delay.toNanos());
-        Supplier<CompletableFuture<?>> release = () -> {
-            dueNanos.remove(lease);
-            return leaseFactory
-                    .releaseOrUndo(releases.sender(), lease.slot(), lease.request())
-                    .thenRun(afterRelease);
-        };
-        context.workers().after(delay, () -> releases.limiter().execute(lease.slot(), release));
+        context.workers().after(delay, () -> releases.limiter()
+                .execute(lease.slot(), () -> release(lease).thenRun(afterRelease)));
     }
 
     /** Lets the store end the minimum holds. After a failure, or without {@link Handover}, a lock stays for its TTL. */
     List<CompletableFuture<Acquisition>> leaveToStore() {
-        Map<ActiveLease, Long> all;
+        Map<Object, List<Map.Entry<ActiveLease, Long>>> byHolder = new LinkedHashMap<>();
         synchronized (dueNanos) {
-            all = new LinkedHashMap<>(dueNanos);
+            dueNanos.forEach((lease, due) -> byHolder.computeIfAbsent(
+                            lease.slot().isRead() ? lease.request().name() : lease, absent -> new ArrayList<>())
+                    .add(Map.entry(lease, due)));
         }
-        return all.entrySet().stream()
-                .map(due -> releases.limiter().submit(due.getKey().slot(), () -> replace(due.getKey(), due.getValue())))
-                .toList();
+        return byHolder.values().stream().map(this::replaceAll).toList();
+    }
+
+    /** Of the readers of a lock, that with the latest hold stands for all. The others leave first, which makes room for its heir. */
+    private CompletableFuture<Acquisition> replaceAll(List<Map.Entry<ActiveLease, Long>> holds) {
+        var latest = Collections.max(holds, (one, other) -> Long.signum(one.getValue() - other.getValue()));
+        CompletableFuture<?>[] others = holds.stream()
+                .filter(hold -> !hold.equals(latest))
+                .map(hold -> releases.limiter().submit(hold.getKey().slot(), () -> release(hold.getKey())
+                        .thenApply(done -> true)))
+                .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(others).thenCompose(done -> releases.limiter()
+                .submit(latest.getKey().slot(), () -> replace(latest.getKey(), latest.getValue())));
+    }
+
+    private CompletableFuture<?> release(ActiveLease lease) {
+        dueNanos.remove(lease);
+        return leaseFactory.releaseOrUndo(releases.sender(), lease.slot(), lease.request());
     }
 
     private CompletableFuture<Acquisition> replace(ActiveLease lease, long endNanos) {
         Slot slot = lease.slot();
         RequestSender sender = releases.sender();
-        LockRequest old = lease.request().withAnswerWithin(context.answerWithin());
-        Duration rest =
-                Duration.ofNanos(Math.max(endNanos - context.clock().nanoTime(), Checks.SMALLEST_TTL.toNanos()));
-        LockRequest heir = new LockRequest(old.name(), OwnerToken.random(), old.label(), rest, old.answerWithin())
-                .withMode(slot.mode());
+        LockRequest old = lease.request();
         if (!slot.isRead()) {
             return sender.call(slot, () -> context.backend()
                     .feature(Handover.class)
                     .orElseThrow()
-                    .handOver(old.owner(), heir));
+                    .handOver(old.owner(), heir(old, endNanos)));
         }
-        return sender.tryAcquire(slot, heir)
+        return sender.tryAcquire(slot, heir(old, endNanos))
                 .thenCompose(answer -> answer instanceof Acquisition.Granted
-                        ? sender.release(slot, old).thenApply(found -> answer)
+                        ? release(lease).thenApply(done -> answer)
                         : CompletableFuture.completedFuture(answer));
+    }
+
+    private LockRequest heir(LockRequest old, long endNanos) {
+        Duration rest =
+                Duration.ofNanos(Math.max(endNanos - context.clock().nanoTime(), Checks.SMALLEST_TTL.toNanos()));
+        return new LockRequest(old.name(), OwnerToken.random(), old.label(), rest, context.answerWithin())
+                .withMode(old.mode());
     }
 }

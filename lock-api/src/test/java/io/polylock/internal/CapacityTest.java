@@ -200,6 +200,33 @@ class CapacityTest {
 
     @ParameterizedTest
     @EnumSource
+    void aClosingManagerLetsTheStoreEndTheMinimumHoldsOfManyFullLocks(LeaseKind kind) throws Exception {
+        Duration hold = Duration.ofSeconds(10);
+        ManagerOptions options =
+                new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of());
+        RemoteStore distant = new RemoteStore(fixture.store, clock);
+        LockManager leaving = LockManager.of(distant, options);
+        distant.roundTrip = Duration.ZERO;
+        for (int i = 0; i < 2 * ReadLeases.MAX_READERS; i++) {
+            fixture.acquire(kind.of(leaving.lock("healthy/" + i / kind.mostHolders()))
+                            .withMinHold(hold))
+                    .release();
+        }
+        distant.roundTrip = Duration.ofMillis(100);
+
+        fixture.run(() -> {
+            leaving.close();
+            return true;
+        });
+
+        clock.advance(hold.minusNanos(clock.nanoTime() + 1));
+        assertThat(fixture.takenLocks()).hasSize(kind == LeaseKind.READER ? 2 : 2 * ReadLeases.MAX_READERS);
+        clock.advance(distant.roundTrip);
+        assertThat(fixture.takenLocks()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void severalLocksShareRoundTripsUntilTheEndOfAShortWait(LeaseKind kind) throws Exception {
         Leases leases =
                 fixture.run(() -> manager.acquireAll(names("healthy/", 2_000), Duration.ofMillis(500), kind::of));

@@ -37,12 +37,12 @@ final class ReadScripts {
               redis.call('hset', KEYS[1], group .. suffix, members)
               redis.call('pexpireat', KEYS[1], expiry)
             end
-            """
-            + ReaderGroups.MEMBERS;
+            """;
 
     /** Starts or joins a group. Returns the same as {@link LockScripts#ACQUIRE}. */
     static final LuaScript ACQUIRE = LuaScript.of(
             GROUP,
+            ReaderGroups.MEMBERS,
             LockScripts.COMPANION,
             LockScripts.SIGNAL,
             """
@@ -68,6 +68,7 @@ final class ReadScripts {
     /** Renews a member. Returns 1, 0 and -1 as {@link LockScripts#RENEW}. */
     static final LuaScript RENEW = LuaScript.of(
             GROUP,
+            ReaderGroups.OWN_ENTRY,
             """
             if not own then
               write_nothing()
@@ -76,6 +77,16 @@ final class ReadScripts {
             """,
             LockScripts.COUNT_REPLICAS,
             LockScripts.EXTEND_COMPANION,
+            """
+            local function replace(value, expiry)
+              if expiry then
+                redis.call('pexpireat', KEYS[1], expiry)
+              else
+                write_nothing()
+              end
+              redis.call('hset', KEYS[1], group .. suffix, value)
+            end
+            """,
             ReaderGroups.RENEW,
             "return with_replicas(1)");
 
@@ -85,6 +96,7 @@ final class ReadScripts {
      */
     static final LuaScript RELEASE = LuaScript.of(
             GROUP,
+            ReaderGroups.MEMBERS,
             LockScripts.SIGNAL,
             LockScripts.COUNT_REPLICAS,
             """

@@ -12,6 +12,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -163,7 +164,10 @@ public final class RenewalScheduler {
 
     private void startBatch(BatchKey key) {
         Map<String, List<ActiveLease>> byServer = new HashMap<>();
-        for (ActiveLease lease : takeBatch(key)) {
+        List<ActiveLease> leasesByLock = takeBatch(key);
+        // The readers of a lock go into the same request, which then rewrites their group once.
+        leasesByLock.sort(Comparator.comparing(lease -> lease.request().name().value()));
+        for (ActiveLease lease : leasesByLock) {
             byServer.computeIfAbsent(leaseRenewer.serverOf(lease), absent -> new ArrayList<>())
                     .add(lease);
         }
@@ -195,7 +199,7 @@ public final class RenewalScheduler {
 
     private synchronized List<ActiveLease> takeBatch(BatchKey key) {
         Set<ActiveLease> batch = Optional.ofNullable(batches.remove(key)).orElseThrow();
-        List<ActiveLease> leases = List.copyOf(batch);
+        List<ActiveLease> leases = new ArrayList<>(batch);
         batch.clear(); // Each lease refers to the set, and must not keep the other leases in memory.
         return leases;
     }

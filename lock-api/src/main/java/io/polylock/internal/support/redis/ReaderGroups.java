@@ -90,8 +90,31 @@ public final class ReaderGroups {
             store_members(own)
             """;
 
-    /** Restarts the TTL of the caller, which is a member. It always writes, so that replicas have something to acknowledge. */
-    public static final String RENEW = "store_members(math.max(own, millis + ARGV[2]))";
+    /**
+     * Finds the entry of the caller without reading the others, because all members of a large group renew. Sets {@code own} as
+     * {@link #MEMBERS} does. Needs the text {@code entries}. The TTL is read before the time, so that their sum is not before the expiry.
+     */
+    public static final String OWN_ENTRY =
+            """
+            local left = redis.call('pttl', KEYS[1])
+            local time = redis.call('time')
+            local millis = time[1] * 1000 + math.floor(time[2] / 1000)
+            local _, before_end = string.find(entries, ARGV[1] .. '=', 1, true)
+            local digits = before_end and string.match(entries, '^%d+', before_end + 1)
+            local own = digits and tonumber(digits) >= millis and tonumber(digits)
+            """;
+
+    /**
+     * Restarts the TTL of the caller, which is a member. It always writes, so that replicas have something to acknowledge. Needs
+     * {@link #OWN_ENTRY}, and the function {@code replace(entries, expiry)}, whose expiry is false if the lock lasts long enough.
+     */
+    public static final String RENEW =
+            """
+            own = math.max(own, millis + ARGV[2])
+            local own_end = string.format('%.0f', own)
+            replace(string.sub(entries, 1, before_end) .. own_end .. string.sub(entries, before_end + #digits + 1),
+              own - millis > left and own_end)
+            """;
 
     /** Writes the mark while a group holds the lock. Needs the function {@code companion()}. */
     public static final String HOLD_BACK =

@@ -38,10 +38,11 @@ final class ReadSql {
                THEN pg_catalog.string_to_array(pg_catalog.substr(lock.owner, 34) COLLATE pg_catalog."C", ' ') END) AS entry
              WHERE pg_catalog.right(entry, 16)::bigint > $NOW) AS members""";
 
-    /** The seconds for which all readers in the text $READERS are refused. Null if one is not. */
+    /** The seconds for which all readers in the text $READERS are refused. Null if one is not. Reads no members of an open group that has room. */
     private static final String REFUSAL =
             """
-            CASE WHEN $GROUP THEN (
+            CASE WHEN pg_catalog.octet_length(lock.owner) < $LONGEST_OWNER AND $MARK <= $NOW THEN NULL
+                 WHEN $GROUP THEN (
               SELECT CASE WHEN pg_catalog.bool_or(pg_catalog.strpos($READERS COLLATE pg_catalog."C", reader) > 0) THEN NULL
                           WHEN $MARK > $NOW THEN $MARK - $NOW
                           WHEN pg_catalog.count(*) >= $MAX_READERS THEN $RETRY_WHEN_FULL END / 1000000::double precision
@@ -179,6 +180,7 @@ final class ReadSql {
                 .replace("$GROUP", GROUP)
                 .replace("$AS_TIME", "timestamp with time zone 'epoch' + interval '1 microsecond'")
                 .replace("$LABEL", GroupFormat.LABEL)
+                .replace("$LONGEST_OWNER", Integer.toString(LONGEST_OWNER))
                 .replace("$MAX_READERS", Integer.toString(ReadLeases.MAX_READERS))
                 .replace("$RETRY_WHEN_FULL", Long.toString(TimeUnit.MICROSECONDS.convert(ReadLeases.RETRY_WHEN_FULL)));
     }

@@ -18,8 +18,7 @@ final class ReadScripts {
               redis.call('set', KEYS[1], group .. ' shared ' .. members, 'pxat', expiry)
             end
             """
-                            .replace("GROUP_ID", LockScripts.GROUP_ID)
-                    + ReaderGroups.MEMBERS;
+                    .replace("GROUP_ID", LockScripts.GROUP_ID);
 
     private static final String COMPANION = "local function companion() return read(KEYS[2], '') end";
 
@@ -55,6 +54,7 @@ final class ReadScripts {
             local held = read(KEYS[1], '')
             """,
                     GROUP,
+                    ReaderGroups.MEMBERS,
                     """
             if held and not group then
               return contended(redis.call('pttl', KEYS[1]))
@@ -79,8 +79,18 @@ final class ReadScripts {
                     LockScripts.SLACK,
                     READ_FOR_WRITE,
                     GROUP,
+                    ReaderGroups.OWN_ENTRY,
                     REQUIRE_MEMBER,
                     LockScripts.EXTEND_COMPANION,
+                    """
+                    local function replace(value, expiry)
+                      if expiry then
+                        redis.call('set', KEYS[1], value, 'pxat', expiry)
+                      else
+                        redis.call('set', KEYS[1], value, 'keepttl')
+                      end
+                    end
+                    """,
                     ReaderGroups.RENEW,
                     "return 1")
             .withLeaseReply(reply -> reply.equals(1L));
@@ -95,6 +105,7 @@ final class ReadScripts {
             LockScripts.READ,
             READ_FOR_WRITE,
             GROUP,
+            ReaderGroups.MEMBERS,
             REQUIRE_MEMBER,
             "if #others > 0 then",
             LockScripts.SLACK,
