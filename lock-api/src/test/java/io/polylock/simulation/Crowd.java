@@ -41,6 +41,7 @@ final class Crowd {
 
     private static final List<Load> LOADS = List.copyOf(EnumSet.complementOf(EnumSet.of(Load.NONE)));
     private static final List<LeaseKind> KINDS = List.of(LeaseKind.values());
+    private static final Duration FEW_ROUND_TRIPS = Duration.ofMillis(30);
     private static final Duration TIME = Duration.ofSeconds(3);
 
     private final World world;
@@ -99,13 +100,23 @@ final class Crowd {
         });
     }
 
+    private void callBesideTheCrowd() {
+        long start = world.now();
+        world.await(lock("other").callAsync(TIME, lease -> CompletableFuture.completedFuture(true)));
+        if (world.now() - start > FEW_ROUND_TRIPS.toNanos()) {
+            world.fail("", start, "progress: a crowd delays another lock for " + World.millis(world.now() - start));
+        }
+    }
+
     private CompletableFuture<Boolean> call(IntFunction<String> name) {
-        Duration wait = world.dice.oneOf(List.of(Duration.ZERO, TIME));
         CompletableFuture<?>[] calls = IntStream.range(0, CALLS)
                 .mapToObj(number -> lock(name.apply(number))
                         .withTtl(Duration.ofSeconds(30))
-                        .callAsync(wait, lease -> CompletableFuture.completedFuture(true)))
+                        .callAsync(
+                                world.dice.oneIn(10) ? TIME : Duration.ZERO,
+                                lease -> CompletableFuture.completedFuture(true)))
                 .toArray(CompletableFuture<?>[]::new);
+        callBesideTheCrowd();
         return CompletableFuture.allOf(calls).handle((done, timeout) -> true);
     }
 }

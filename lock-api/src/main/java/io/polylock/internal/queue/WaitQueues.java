@@ -78,8 +78,11 @@ public final class WaitQueues {
                 queue.startWith(waiter, now());
             }
             queue.add(waiter);
-            // Admits only this waiter, which runs next, because each other change admits the readers that it permits.
-            List<Waiter> unused = admitReaders(waiter.name(), queue);
+            if (waiter.slot().isRead()) {
+                // Admits only this waiter, which runs next, because each other change admits the readers that it
+                // permits.
+                List<Waiter> unused = admitReaders(waiter.name(), queue);
+            }
         }
     }
 

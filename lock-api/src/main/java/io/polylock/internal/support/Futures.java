@@ -18,7 +18,11 @@ public final class Futures {
 
     /** Runs work on this thread. The future is complete, and fails with whatever the work has thrown. */
     public static <T> CompletableFuture<T> of(Supplier<T> work) {
-        return started(() -> CompletableFuture.completedFuture(work.get()));
+        try {
+            return CompletableFuture.completedFuture(work.get());
+        } catch (Throwable e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     /** Starts work on this thread. The future also fails if the start throws. */

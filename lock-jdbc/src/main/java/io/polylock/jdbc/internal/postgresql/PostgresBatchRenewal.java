@@ -71,7 +71,9 @@ record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, Pos
             if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
                 Set<String> renewed =
                         renew(isRead ? ReadSql.CHANGE_UNLOCKED : LockSql.RENEW_UNLOCKED, requests, deadline);
-                return isRead && renewed.isEmpty() ? renewInTurn(requests, deadline) : renewed;
+                boolean hasRenewedAny =
+                        requests.stream().map(PostgresBatchRenewal::key).anyMatch(renewed::contains);
+                return isRead && !hasRenewedAny ? renewInTurn(requests, deadline) : renewed;
             }
             throw e;
         }
