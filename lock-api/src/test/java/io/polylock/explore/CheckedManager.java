@@ -98,13 +98,22 @@ final class CheckedManager {
 
         /** Subscribes on the thread of the waiter. That leaves out the schedules in which a subscription overlaps its requests. */
         Config withDirectSubscriptions() {
+            return withDirectLane("subscription");
+        }
+
+        /** Sends the requests of an asynchronous call on the thread of its step. That leaves out the two switches of each request. */
+        Config withDirectRequests() {
+            return withDirectLane("request");
+        }
+
+        private Config withDirectLane(String direct) {
             return withClock(real -> new DelegatingClock(real) {
                 @Override
                 public Workers newWorkers(String prefix) {
                     return new DelegatingWorkers(real.newWorkers(prefix)) {
                         @Override
                         public Executor lane(String name, int threads) {
-                            return name.equals("subscription") ? Runnable::run : super.lane(name, threads);
+                            return name.equals(direct) ? Runnable::run : super.lane(name, threads);
                         }
                     };
                 }

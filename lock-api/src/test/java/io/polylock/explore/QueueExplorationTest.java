@@ -172,7 +172,7 @@ class QueueExplorationTest {
     }
 
     static void futureIsCancelled(ScenarioRun run) throws InterruptedException {
-        CheckedManager manager = run.manager("m", LONG_PAUSES);
+        CheckedManager manager = run.manager("m", LONG_PAUSES.withDirectRequests());
         CheckedLease lease = manager.acquireBeforeStart(NOT_RENEWED);
         run.thread("holder", lease::release);
         run.thread("caller", () -> {

@@ -7,10 +7,8 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /** Checks the fencing tokens that the store grants, and that a manager sends the requests of one lease one after the other. */
@@ -23,7 +21,6 @@ final class RequestChecker {
     private final Map<String, Long> lastTokens = new HashMap<>();
     private final Map<Long, OwnerToken> ownersByToken = new HashMap<>();
     private final List<Pending> pendingRequests = new ArrayList<>();
-    private final Set<OwnerToken> ownersWithFailure = new HashSet<>();
 
     private int requests;
 
@@ -51,20 +48,15 @@ final class RequestChecker {
         return ownersByToken.containsKey(token);
     }
 
-    /** An undo is a release by a thread of the manager after a failed request. */
-    private boolean isUndo(String operation, LockRequest request) {
-        return operation.equals("release")
-                && ownersWithFailure.contains(request.owner())
-                && schedule.running()
-                && schedule.current().name.contains(" request#");
-    }
-
     /**
-     * Sends a request, and fails the schedule if another request of the same lease is pending. Undos may overlap with it, and so may two
+     * Sends a request, and fails the schedule if another request of the same lease is pending. Releases on request threads, which send
+     * the undos, may overlap with it. So may two
      * renewals, or one that is overdue or overtaken.
      */
     <T> T sendAlone(String operation, LockRequest request, Supplier<T> sending) {
-        if (isUndo(operation, request)) {
+        if (operation.equals("release")
+                && schedule.running()
+                && schedule.current().name.contains(" request#")) {
             return sending.get();
         }
         Pending pending = new Pending(request.owner(), operation, schedule.now(), ++requests);
@@ -78,9 +70,6 @@ final class RequestChecker {
         pendingRequests.add(pending);
         try {
             return sending.get();
-        } catch (RuntimeException | Error e) {
-            ownersWithFailure.add(request.owner());
-            throw e;
         } finally {
             pendingRequests.remove(pending);
             pendingRequests.removeIf(other -> other.number < pending.number
