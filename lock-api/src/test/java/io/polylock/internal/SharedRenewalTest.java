@@ -282,8 +282,7 @@ class SharedRenewalTest {
             engineFixture.clock.advance(Duration.ofMillis(10));
         }
         assertThat(batchSizes()).containsExactly(256, 256, 256, 256);
-        Lease lastByName = leases.get(999);
-        assertThat(engineFixture.run(lastByName::release)).isEqualTo(ReleaseOutcome.RELEASED);
+        assertThat(engineFixture.run(() -> leases.get(1_111).release())).isEqualTo(ReleaseOutcome.RELEASED);
         engineFixture.clock.advance(Duration.ofSeconds(2));
         assertThat(batchSizes()).containsExactly(87, 256, 256, 256, 256);
     }

@@ -166,7 +166,8 @@ public final class RenewalScheduler {
         Map<String, List<ActiveLease>> byServer = new HashMap<>();
         List<ActiveLease> leasesByLock = takeBatch(key);
         // The readers of a lock go into the same request, which then rewrites their group once.
-        leasesByLock.sort(Comparator.comparing(lease -> lease.request().name().value()));
+        leasesByLock.sort(Comparator.comparing(
+                lease -> lease.slot().isRead() ? lease.request().name().value() : ""));
         for (ActiveLease lease : leasesByLock) {
             byServer.computeIfAbsent(leaseRenewer.serverOf(lease), absent -> new ArrayList<>())
                     .add(lease);

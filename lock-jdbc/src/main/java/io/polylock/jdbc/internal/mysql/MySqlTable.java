@@ -38,6 +38,9 @@ final class MySqlTable {
     private volatile Optional<Server> server = Optional.empty();
     private volatile Optional<Checked> checked = Optional.empty();
 
+    /** Set before the first query, which a node without its cluster ends like a wait for a row. */
+    private volatile boolean onGalera;
+
     /** A table that can keep locks. */
     private record Checked(MySqlStatements statements, Optional<String> changeForReaders) {}
 
@@ -46,7 +49,7 @@ final class MySqlTable {
      *
      * @param database of the table; it never changes, because all requests must use the same table
      */
-    private record Server(String database, String writable, int flushSetting, boolean isGalera) {}
+    private record Server(String database, String writable, int flushSetting) {}
 
     MySqlTable(LockTable table, TimedStatements timed, MySqlErrors errors) {
         this.table = table;
@@ -148,7 +151,7 @@ final class MySqlTable {
     }
 
     boolean isOnGalera() {
-        return server.filter(Server::isGalera).isPresent();
+        return onGalera;
     }
 
     void forgetCheck() {
@@ -194,8 +197,8 @@ final class MySqlTable {
                         .map(DATABASE_OF_URL::matcher)
                         .filter(Matcher::matches)
                         .map(url -> URLDecoder.decode(url.group(1).replace("+", "%2B"), UTF_8));
-        boolean isGalera = MySqlNode.isGalera(connection);
-        if (isGalera) {
+        if (MySqlNode.isGalera(connection)) {
+            onGalera = true;
             timed.awaitOtherNodes();
         }
         return timed.query(connection, SETTINGS, deadline, row -> {
@@ -205,8 +208,7 @@ final class MySqlTable {
                     Optional<String> current = Optional.ofNullable(row.getString(1));
                     // a replica would run a statement that is logged as text with its own read_only, and fail
                     String writable = row.getBoolean(2) ? "TRUE" : MySqlStatements.WRITABLE;
-                    return new Server(
-                            named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3), isGalera);
+                    return new Server(named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3));
                 })
                 .get(0);
     }

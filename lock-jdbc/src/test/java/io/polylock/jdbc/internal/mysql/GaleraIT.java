@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
+import io.polylock.ReleaseOutcome;
 import io.polylock.jdbc.Firewall;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.Pool;
@@ -26,11 +27,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +49,7 @@ class GaleraIT {
 
     private static final Duration USUAL_LIMIT = Duration.ofSeconds(2);
     private static final int GRANTS = 100;
+    private static final int LATE_STARTS = 8;
 
     @AutoClose
     private final GaleraCluster cluster = GaleraCluster.start();
@@ -132,6 +138,30 @@ class GaleraIT {
             cluster.nodes().get(1).terminateConnections();
             granted(client.backend(), Outages.unused(USUAL_LIMIT));
             assertThat(localCommits()).isEqualTo(commits);
+        }
+    }
+
+    /** The first query of some backends is under way when the node notices that it is alone. The fault needs a cluster of its own. */
+    @Test
+    void backendsThatStartWhileTheirNodeIsCutOffLeaveIt() throws Exception {
+        ScheduledExecutorService threads = Executors.newScheduledThreadPool(LATE_STARTS);
+        try (GaleraCluster parted = GaleraCluster.start()) {
+            Pool.OWN.open(parted.url(), 1).close();
+            parted.cutOff(0);
+            Callable<ReleaseOutcome> call = () -> {
+                try (LockManager manager = LockManager.open(parted.url())) {
+                    return manager.lock("late/" + UUID.randomUUID())
+                            .acquire(Outages.PATIENCE)
+                            .release();
+                }
+            };
+            List<Future<ReleaseOutcome>> calls = IntStream.range(0, LATE_STARTS)
+                    .<Future<ReleaseOutcome>>mapToObj(second -> threads.schedule(call, second, TimeUnit.SECONDS))
+                    .toList();
+
+            assertThat(calls).allSatisfy(each -> assertThat(each).succeedsWithin(Outages.PATIENCE.multipliedBy(2)));
+        } finally {
+            threads.shutdownNow();
         }
     }
 
