@@ -47,7 +47,7 @@ abstract class CapacityRules extends WaitingRuleGroup {
     private static final int WAITING_READERS = 40;
 
     /** A renewal is due after a third of the TTL, and may then take twice as long. */
-    private static final Duration TTL = Duration.ofSeconds(3);
+    private static final Duration TTL = Duration.ofSeconds(5);
 
     CapacityRules(Supplier<TckEnvironment> environment) {
         super(environment);

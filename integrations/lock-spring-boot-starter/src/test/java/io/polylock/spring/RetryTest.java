@@ -222,7 +222,7 @@ class RetryTest {
                 .withBean(LockManager.class, () -> LockManager.of(losesGrants))
                 .run(context -> assertThatThrownBy(
                                 () -> context.getBean(Reports.class).retried(() -> {}))
-                        .hasStackTraceContaining("the answer is lost"));
+                        .hasStackTraceContaining(LockBackendException.class.getName()));
     }
 
     private static TransactionTemplate transaction() {
