@@ -248,6 +248,19 @@ class CapacityTest {
     }
 
     @Test
+    void readersAndWritersHaveABatchEach() {
+        store.roundTrip = Duration.ZERO;
+        for (String name : names("healthy/", 10)) {
+            fixture.acquire(manager.lock(name));
+            fixture.acquire(LeaseKind.READER.of(manager.lock(name + "/read")));
+        }
+
+        clock.advance(EngineFixture.TTL.dividedBy(3));
+
+        assertThat(store.renewalRoundTrips).hasValue(2);
+    }
+
+    @Test
     void searchesForAPermitEndSoonAfterTheStoreFallsSilent() {
         for (int i = 0; i < LeaseKind.PERMITS; i++) {
             fixture.acquire(LeaseKind.PERMIT.of(fixture.manager.lock("healthy/busy")));

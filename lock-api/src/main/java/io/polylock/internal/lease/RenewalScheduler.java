@@ -3,6 +3,7 @@ package io.polylock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockMode;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.lease.LeaseRenewer.TimeLimit;
@@ -73,15 +74,17 @@ public final class RenewalScheduler {
     /**
      * The common properties of the leases of a batch.
      *
+     * @param mode a store may need a statement for each, and a slow one would then need twice the time for a mixed batch
      * @param intervalMagnitude the {@link #magnitude} of the renewal interval
      * @param maxSize the number of leases that may share a request
      */
-    private record BatchKey(int intervalMagnitude, long dueNanos, int maxSize) {
+    private record BatchKey(LockMode mode, int intervalMagnitude, long dueNanos, int maxSize) {
 
         /** Written by hand for the reason that {@link io.polylock.spi.LockName} gives. */
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof BatchKey key
+                    && mode == key.mode
                     && intervalMagnitude == key.intervalMagnitude
                     && dueNanos == key.dueNanos
                     && maxSize == key.maxSize;
@@ -113,7 +116,8 @@ public final class RenewalScheduler {
      */
     public void schedule(ActiveLease lease) {
         int magnitude = magnitude(leaseRenewer.intervalNanos(lease));
-        scheduleWith(lease, new BatchKey(magnitude, dueNanos(lease), leaseRenewer.maxBatch(lease)));
+        scheduleWith(
+                lease, new BatchKey(lease.slot().mode(), magnitude, dueNanos(lease), leaseRenewer.maxBatch(lease)));
     }
 
     private long dueNanos(ActiveLease lease) {
@@ -134,7 +138,10 @@ public final class RenewalScheduler {
             long delay = Math.min(
                     lease.ttl().toNanos() / engineSettings.renewal().retriesPerTtl(),
                     engineSettings.renewal().maxRetryDelay().toNanos());
-            scheduleWith(lease, new BatchKey(magnitude(leaseRenewer.intervalNanos(lease)), now + delay, maxBatch));
+            scheduleWith(
+                    lease,
+                    new BatchKey(
+                            lease.slot().mode(), magnitude(leaseRenewer.intervalNanos(lease)), now + delay, maxBatch));
         }
     }
 
@@ -165,9 +172,11 @@ public final class RenewalScheduler {
     private void startBatch(BatchKey key) {
         Map<String, List<ActiveLease>> byServer = new HashMap<>();
         List<ActiveLease> leasesByLock = takeBatch(key);
-        // The readers of a lock go into the same request, which then rewrites their group once.
-        leasesByLock.sort(Comparator.comparing(
-                lease -> lease.slot().isRead() ? lease.request().name().value() : ""));
+        if (key.mode == LockMode.READ) {
+            // The readers of a lock go into the same request, which then rewrites their group once.
+            leasesByLock.sort(
+                    Comparator.comparing(lease -> lease.request().name().value()));
+        }
         for (ActiveLease lease : leasesByLock) {
             byServer.computeIfAbsent(leaseRenewer.serverOf(lease), absent -> new ArrayList<>())
                     .add(lease);
@@ -193,7 +202,8 @@ public final class RenewalScheduler {
     private void scheduleNextAttempt(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> delay) {
         leases.stream().mapToLong(delay).min().ifPresent(nanos -> {
             int magnitude = magnitude(leaseRenewer.intervalNanos(leases.get(0)));
-            BatchKey next = new BatchKey(magnitude, clock.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
+            BatchKey next = new BatchKey(
+                    leases.get(0).slot().mode(), magnitude, clock.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
             leases.forEach(lease -> scheduleWith(lease, next));
         });
     }
@@ -240,7 +250,7 @@ public final class RenewalScheduler {
                 List.of(server, name),
                 absent -> workers.lane(name, engineSettings.threads().renewals()));
         return queues.computeIfAbsent(
-                List.of(server, name, key.intervalMagnitude, key.maxSize),
+                List.of(server, name, key.mode, key.intervalMagnitude, key.maxSize),
                 absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new ArrayDeque<>()));
     }
 
