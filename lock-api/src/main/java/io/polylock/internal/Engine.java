@@ -340,6 +340,8 @@ public final class Engine {
         try {
             managerLifecycle.awaitNoLeases(grace);
             managerLifecycle.awaitNoRequests(answerWithin);
+            // Comes first, because a release during the last requests would postpone a request that nothing sends.
+            loseOpenLeases();
             leaseReleaser.startLastRequests();
             boolean goesOn = true;
             while (goesOn) {
@@ -358,9 +360,13 @@ public final class Engine {
         }
     }
 
+    private void loseOpenLeases() {
+        managerLifecycle.leases().forEach(lease -> lease.lose(LossCause.CLOSED));
+    }
+
     private boolean endAll() {
         try {
-            managerLifecycle.leases().forEach(lease -> lease.lose(LossCause.CLOSED));
+            loseOpenLeases();
             leaseReleaser.close();
             engineContext.workers().close();
             engineContext.finisher().close();
