@@ -3,6 +3,8 @@ package io.polylock.command;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockException;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
@@ -20,6 +22,7 @@ import java.util.stream.IntStream;
 /** Waits for a lock, and reports a long wait. */
 final class LockWait {
 
+    private static final Duration FOR_EVER = Duration.ofDays(36_500);
     private static final long SILENT_SECONDS = 2;
 
     private final LockManager locks;
@@ -37,16 +40,34 @@ final class LockWait {
     }
 
     /**
-     * Acquires the lock. A store that does not answer the first request ends the call at once, because its URL may be
-     * wrong. After that the wait goes on although the store is away for a while.
+     * Acquires the lock within the time that the user has chosen, also if the store starts later.
      *
+     * @param storeMessages reports a store that does not answer yet
      * @return empty if another process held the lock until the end of the wait
      */
-    Optional<Lease> acquire(Duration wait) throws InterruptedException {
-        Optional<Lease> lease = lock.tryAcquire();
-        if (lease.isPresent() || wait.isZero()) {
-            return lease;
+    Optional<Lease> acquire(Duration wait, Messages storeMessages) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        Optional<Lease> lease;
+        try {
+            lease = lock.tryAcquire();
+        } catch (LockBackendException e) {
+            Duration rest = wait.minusNanos(System.nanoTime() - startNanos);
+            if (e.outcome() == Outcome.REFUSED || rest.isNegative()) {
+                throw e;
+            }
+            storeMessages.print("waits for the store: " + e.getMessage());
+            return await(rest);
         }
+        return lease.isPresent() || wait.isZero() ? lease : await(wait);
+    }
+
+    /** Waits without a limit. A store that does not answer the first request ends the call at once, because its URL may be wrong. */
+    Optional<Lease> acquire() throws InterruptedException {
+        Optional<Lease> lease = lock.tryAcquire();
+        return lease.isPresent() ? lease : await(FOR_EVER);
+    }
+
+    private Optional<Lease> await(Duration wait) throws InterruptedException {
         CompletableFuture<Void> notice = new CompletableFuture<Void>()
                 .completeOnTimeout(null, SILENT_SECONDS, TimeUnit.SECONDS)
                 .thenRunAsync(this::reportWait);

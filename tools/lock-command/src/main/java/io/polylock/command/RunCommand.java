@@ -61,7 +61,6 @@ import picocli.CommandLine.Spec;
         versionProvider = LockCommands.Version.class)
 final class RunCommand implements Callable<Integer> {
 
-    private static final Duration FOR_EVER = Duration.ofDays(36_500);
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(1);
     private static final int LARGEST_EXIT_CODE = 255;
     private static final int MOST_PERMITS = 100;
@@ -78,7 +77,8 @@ final class RunCommand implements Callable<Integer> {
             names = {"-w", "--wait", "--timeout"},
             paramLabel = "DURATION",
             converter = DurationConverter.class,
-            description = "Wait at most this long. The default is to wait for ever; 0 is the same as -n.")
+            description =
+                    "Wait at most this long, also for a store that starts later. The default is to wait for ever, but only for the lock; 0 is the same as -n.")
     private Optional<Duration> wait = Optional.empty();
 
     @Option(
@@ -166,7 +166,8 @@ final class RunCommand implements Callable<Integer> {
                     .withMode(mode);
             LockWait lockWait =
                     new LockWait(locks, lock, permits, mode, conflictExitCode == 0 ? Messages.NONE : messages);
-            Optional<Lease> lease = lockWait.acquire(noWait ? Duration.ZERO : wait.orElse(FOR_EVER));
+            Optional<Duration> limit = noWait ? Optional.of(Duration.ZERO) : wait;
+            Optional<Lease> lease = limit.isPresent() ? lockWait.acquire(limit.get(), messages) : lockWait.acquire();
             if (lease.isEmpty()) {
                 lockWait.reportHolder();
                 return conflictExitCode;

@@ -110,6 +110,31 @@ class RunIT {
     }
 
     @Test
+    void anExplicitWaitCoversAStoreThatStartsLater() {
+        try (RedisServer late = RedisServer.start()) {
+            late.kill();
+            Running running = polylock.start("run", "-u", late.url(), "-E", "0", "-w", "5m", "late", "echo", "ran")
+                    .awaitErr("waits for the store: ");
+            late.restart();
+
+            assertThat(running.result().code()).isZero();
+            assertThat(running.out()).isEqualTo("ran\n");
+        }
+    }
+
+    @Test
+    void anExplicitWaitFailsAtItsEndWithoutAStoreAndAtOnceAfterARefusedLogin() {
+        String wrongLogin = "redis://nobody:hush@" + SERVER.host() + ":" + SERVER.port();
+
+        assertThat(polylock.run("run", "-u", "redis://127.0.0.1:1", "-E", "0", "-w", "3", "name", "true")
+                        .code())
+                .isEqualTo(125);
+        Result refused = polylock.run("run", "-u", wrongLogin, "-w", "5m", "name", "true");
+        assertThat(refused.code()).isEqualTo(125);
+        assertThat(refused.err()).doesNotContain("waits");
+    }
+
+    @Test
     void aFailureOfPolylockItselfHasAnExitCodeOfItsOwn() throws IOException {
         Path text = Files.writeString(directory.resolve("text"), "no program");
 
