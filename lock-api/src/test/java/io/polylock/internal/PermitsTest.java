@@ -132,14 +132,14 @@ class PermitsTest {
     }
 
     @Test
-    void aSearchForTakenPermitsNeedsFourRoundTrips() throws Exception {
+    void aSearchForTakenPermitsNeedsTwoRoundTrips() throws Exception {
         takeByOtherClient(fixture, 100);
 
         assertThat(fixture.lock.withPermits(100).tryAcquire()).isEmpty();
 
-        assertThat(backend.acquires).hasSize(3);
+        assertThat(backend.acquires).hasSize(1);
         assertThat(backend.batches).singleElement().satisfies(probe -> assertThat(probe)
-                .hasSize(97));
+                .hasSize(99));
         assertThat(eventTypes()).containsExactly(LockEvent.Contended.class);
     }
 
@@ -148,7 +148,7 @@ class PermitsTest {
         takeByOtherClient(fixture, 99);
 
         assertThat(fixture.acquire(fixture.lock.withPermits(100)).permit()).isEqualTo(100);
-        assertThat(backend.acquires).hasSizeLessThanOrEqualTo(4);
+        assertThat(backend.acquires.size() + backend.batches.size()).isLessThanOrEqualTo(3);
     }
 
     @Test
@@ -226,7 +226,7 @@ class PermitsTest {
 
         assertThat(waiter.join().permit()).isEqualTo(7);
         assertThat(subscriptions).hasValue(16);
-        assertThat(backend.acquires).hasSize(3 + 16 + 1);
+        assertThat(backend.acquires).hasSize(1 + 16 + 1);
         assertThat(eventTypes()).containsExactly(LockEvent.Contended.class, LockEvent.Acquired.class);
         assertThat(listener.eventsOf(LockEvent.Acquired.class).get(0).waited()).isEqualTo(Duration.ofSeconds(3));
     }

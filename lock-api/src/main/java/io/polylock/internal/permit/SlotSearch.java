@@ -34,13 +34,11 @@ import java.util.function.LongSupplier;
  *
  * <ol>
  *   <li>The search asks for the permits that this manager does not hold, in random order, so that managers rarely collide.
- *   <li>After three misses it probes the other slots, in one round trip for each server, and skips those that have an owner.
+ *   <li>After the first miss it probes the other slots, in one round trip for each server, and skips those that have an owner.
  *   <li>It ends with the first grant, with the first failure, or at the deadline.
  * </ol>
  */
 public final class SlotSearch {
-
-    private static final int MISSES_BEFORE_PROBE = 3;
 
     private final PermitContext context;
     private final RequestSender sender;
@@ -177,8 +175,7 @@ public final class SlotSearch {
         sentNanos = context.clock().nanoTime();
         timeLimit = Duration.ofNanos(Math.max(
                 1, Math.min(remainingNanos.getAsLong(), context.answerWithin().toNanos())));
-        List<Slot> toProbe =
-                taken.cardinality() < MISSES_BEFORE_PROBE || probed.get(next.permit()) ? List.of() : slotsToProbe();
+        List<Slot> toProbe = taken.isEmpty() || probed.get(next.permit()) ? List.of() : slotsToProbe();
         return toProbe.size() < 2 ? ask(next) : probe(toProbe);
     }
 
