@@ -371,6 +371,7 @@ public final class Engine {
             engineContext.workers().close();
             engineContext.finisher().close();
             engineContext.undoQueue().close();
+            engineContext.leaseServices().warnings().flush();
             eventPublisher.close();
         } finally {
             closeBackend();

@@ -15,6 +15,7 @@ import io.polylock.internal.lease.RequestSender;
 import io.polylock.internal.lease.ServerLimiters;
 import io.polylock.internal.lease.Store;
 import io.polylock.internal.lease.UndoQueue;
+import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -64,8 +65,9 @@ public record EngineContext(
                 requestThreads,
                 () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, sharedTimer)));
         RequestSender sender = new RequestSender(store, Optional.of(requestPools));
+        WarningLog warnings = new WarningLog("the store", sharedTimer::after);
         UndoQueue undoQueue =
-                new UndoQueue(sender, stepPool, clock, workers, engineSettings, answerWithin, eventPublisher);
+                new UndoQueue(sender, stepPool, clock, workers, engineSettings, answerWithin, eventPublisher, warnings);
         // The undos must have room for all requests in flight if the connection breaks.
         ServerLimiters acquires = new ServerLimiters(
                 store,
@@ -83,6 +85,7 @@ public record EngineContext(
                 ReliableExecutor.of(workers, "callback", threads.callbacks(), sharedTimer),
                 futureCompleter,
                 eventPublisher,
+                warnings,
                 undoQueue,
                 new RequestSender(store, Optional.empty()),
                 new AsyncReleases(sender, releases, workers, answerWithin),
@@ -95,7 +98,7 @@ public record EngineContext(
                 engineSettings,
                 eventPublisher,
                 undoQueue,
-                new RenewalScheduler(clock, workers, sharedTimer, engineSettings, leaseRenewer),
+                new RenewalScheduler(clock, workers, sharedTimer, engineSettings, leaseRenewer, warnings),
                 leaseServices,
                 workers.lane("subscription", threads.subscriptions()),
                 new AsyncLane(sender, stepPool, acquires),

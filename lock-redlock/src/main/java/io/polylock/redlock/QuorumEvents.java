@@ -2,8 +2,12 @@
 package io.polylock.redlock;
 
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.WarningLog;
+import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -15,55 +19,66 @@ import java.util.function.Consumer;
 final class QuorumEvents {
 
     private final RedlockListener listener;
+    private final LockClock.Workers workers;
     private final Executor executor;
+    private final Map<String, WarningLog> outages = new ConcurrentHashMap<>();
 
-    QuorumEvents(RedlockListener listener, Executor executor) {
+    QuorumEvents(RedlockListener listener, LockClock.Workers workers) {
         this.listener = listener;
-        this.executor = executor;
+        this.workers = workers;
+        this.executor = workers.lane("events", 1);
     }
 
     void down(String node, String why) {
-        publish(
-                Level.WARNING,
-                node + " is down, and is left out of its quorum until it answers again: " + why,
-                each -> each.down(node, why));
+        String message = node + " is down, and is left out of its quorum until it answers again: " + why;
+        publish(() -> outagesOf(node).failed(node, message), each -> each.down(node, why));
     }
 
     void up(String node) {
-        publish(Level.INFO, node + " answers again", each -> each.up(node));
+        publish(() -> outagesOf(node).answered(), each -> each.up(node));
+    }
+
+    private WarningLog outagesOf(String node) {
+        return outages.computeIfAbsent(node, absent -> new WarningLog(node, workers::after));
     }
 
     void refuses(String node, String why) {
-        publish(Level.WARNING, node + " refuses to vote in its quorum: " + why, each -> each.refuses(node, why));
+        warn(node + " refuses to vote in its quorum: " + why, each -> each.refuses(node, why));
     }
 
     void clientsDisagree(String node, String difference) {
-        publish(
-                Level.WARNING,
+        warn(
                 "another client uses " + node + " in a quorum with other settings, so two owners can get one lock: "
                         + difference + "; give all clients the same nodes, maxTtl and maxSkew",
                 each -> each.clientsDisagree(node, difference));
     }
 
     void quarantined(String node, Duration left) {
-        publish(
-                Level.WARNING,
+        warn(
                 node + " is new or has lost its data: it does not count towards a majority for "
                         + Duration.ofSeconds(left.toSeconds() + 1),
                 each -> each.quarantined(node, left));
     }
 
     void clocksApart(Duration skew) {
-        publish(
-                Level.WARNING,
+        warn(
                 "the clocks of the nodes of a quorum differ by " + skew + "; synchronise them",
                 each -> each.clocksApart(skew));
     }
 
-    private void publish(Level level, String message, Consumer<RedlockListener> event) {
+    /** Logs the summaries that are not due yet. */
+    void flush() {
+        outages.values().forEach(WarningLog::flush);
+    }
+
+    private void warn(String message, Consumer<RedlockListener> event) {
+        publish(() -> SafeLog.log(Level.WARNING, message), event);
+    }
+
+    private void publish(Runnable log, Consumer<RedlockListener> event) {
         try {
             executor.execute(() -> {
-                SafeLog.log(level, message);
+                log.run();
                 try {
                     event.accept(listener);
                 } catch (RuntimeException | Error e) {
@@ -71,9 +86,9 @@ final class QuorumEvents {
                 }
             });
         } catch (RejectedExecutionException closed) {
-            SafeLog.log(Level.DEBUG, message); // closing fails the requests that are under way
+            // Closing fails the requests that are under way, which says nothing about the nodes.
         } catch (OutOfMemoryError noThread) {
-            SafeLog.log(level, message);
+            log.run();
         }
     }
 }

@@ -47,6 +47,7 @@ public final class RedlockBackend implements LockBackend {
     /** How long {@link #close} waits for the releases on nodes that are slower than the majority. */
     private static final Duration CLOSE_TIME_LIMIT = Duration.ofMillis(500);
 
+    private final QuorumEvents events;
     private final Quorum quorum;
     private final QuorumRenewal renewal;
     private final SettingsComparison settings;
@@ -56,7 +57,7 @@ public final class RedlockBackend implements LockBackend {
 
     private RedlockBackend(List<LockBackend> backends, RedlockOptions options, LockClock clock) {
         LockClock.Workers workers = clock.newWorkers("polylock-redlock");
-        QuorumEvents events = new QuorumEvents(options.listener(), workers.lane("events", 1));
+        this.events = new QuorumEvents(options.listener(), workers);
         this.settings = new SettingsComparison(backends.size(), options, clock, events);
         QuorumNode.Shared shared = new QuorumNode.Shared(
                 options, clock, workers, events, new ClockSkewMonitor(clock, events), settings, this::nodeIsBack);
@@ -241,6 +242,7 @@ public final class RedlockBackend implements LockBackend {
                 .toList();
         Futures.awaitAll(underWay, LockClock.system(), CLOSE_TIME_LIMIT);
         quorum.workers().close();
+        events.flush();
         quorum.nodes().forEach(node -> node.backend().close());
     }
 

@@ -10,11 +10,9 @@ import io.polylock.internal.concurrent.Uninterruptibles;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseState.Phase;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import java.lang.System.Logger.Level;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.Optional;
@@ -221,6 +219,7 @@ public final class ActiveLease {
      * final.
      */
     boolean renewed(Validity validity) {
+        services.warnings().answered();
         LeaseState.Renewal renewal = leaseState.renewed(validity);
         report(renewal.loss());
         if (renewal.phase() == Phase.HELD) {
@@ -259,7 +258,7 @@ public final class ActiveLease {
         eventPublisher.lost(slot.lockName(), cause, loss.get().heldNanos(), id);
         releaser.leaseEnded(this);
         loss.get().callbacks().run();
-        SafeLog.log(Level.WARNING, () -> "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
+        services.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
     }
 
     void onLost(Consumer<? super LossCause> action) {
@@ -343,14 +342,16 @@ public final class ActiveLease {
 
     private ReleaseOutcome releaseFailed(Throwable failure) {
         ReleaseOutcome outcome = releaseInBackground();
-        SafeLog.logFailure(
-                Level.WARNING,
-                () -> "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
-                failure);
+        services.warnings()
+                .failed(
+                        "release",
+                        "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
+                        failure);
         return outcome;
     }
 
     private ReleaseOutcome releaseAnswered(Ownership found) {
+        services.warnings().answered();
         if (found == Ownership.HELD) {
             leaseState.released();
             return ReleaseOutcome.RELEASED;

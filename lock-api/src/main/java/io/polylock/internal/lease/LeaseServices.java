@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.ResendingClient;
 import java.time.Duration;
@@ -24,6 +25,7 @@ public record LeaseServices(
         Executor callbackPool,
         Executor futureCompleter,
         EventPublisher eventPublisher,
+        WarningLog warnings,
         UndoQueue undoQueue,
         RequestSender sender,
         AsyncReleases asyncReleases,

@@ -8,6 +8,7 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.lease.LeaseRenewer.TimeLimit;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -57,6 +58,7 @@ public final class RenewalScheduler {
     private final SharedTimer sharedTimer;
     private final EngineSettings engineSettings;
     private final LeaseRenewer leaseRenewer;
+    private final WarningLog warnings;
     private final long roundingOffset;
 
     /**
@@ -101,12 +103,14 @@ public final class RenewalScheduler {
             LockClock.Workers workers,
             SharedTimer sharedTimer,
             EngineSettings engineSettings,
-            LeaseRenewer leaseRenewer) {
+            LeaseRenewer leaseRenewer,
+            WarningLog warnings) {
         this.clock = clock;
         this.workers = workers;
         this.sharedTimer = sharedTimer;
         this.engineSettings = engineSettings;
         this.leaseRenewer = leaseRenewer;
+        this.warnings = warnings;
         this.roundingOffset = clock.random().nextLong(Duration.ofDays(1).toNanos());
     }
 
@@ -271,9 +275,9 @@ public final class RenewalScheduler {
             stopAwaiting(List.of(lease), queue);
             if (lease.isAbandoned()) {
                 lease.scheduleRenewal(() -> () -> {});
-                SafeLog.log(
-                        Level.WARNING,
-                        () -> "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
+                warnings.warn(
+                        "abandoned",
+                        "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
                                 + " application has no reference to it; close every lease, and unlock a Lock"
                                 + " before its thread ends");
             } else if (usual > 0) {
@@ -321,9 +325,9 @@ public final class RenewalScheduler {
         }
         scheduleRetries(leases, maxBatch);
         String others = leases.size() == 1 ? "" : " and " + (leases.size() - 1) + " others";
-        SafeLog.logFailure(
-                Level.WARNING,
-                () -> "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
+        warnings.failed(
+                "renewal",
+                "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
                 failure);
     }
 

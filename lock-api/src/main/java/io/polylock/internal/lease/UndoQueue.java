@@ -7,6 +7,7 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -48,6 +49,7 @@ public final class UndoQueue {
     private final EngineSettings engineSettings;
     private final Duration answerWithin;
     private final EventPublisher eventPublisher;
+    private final WarningLog warnings;
     private final ServerLimiters limiters;
     private final Set<String> answeringServers = ConcurrentHashMap.newKeySet();
     private final Map<OwnerToken, Entry> entries = new LinkedHashMap<>();
@@ -63,13 +65,15 @@ public final class UndoQueue {
             LockClock.Workers workers,
             EngineSettings engineSettings,
             Duration answerWithin,
-            EventPublisher eventPublisher) {
+            EventPublisher eventPublisher,
+            WarningLog warnings) {
         this.sender = sender;
         this.clock = clock;
         this.workers = workers;
         this.engineSettings = engineSettings;
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
+        this.warnings = warnings;
         // A blocking release moves to a request thread anyway.
         Executor starter = sender.store().asyncRequests(LockMode.WRITE).isPresent() ? threads : Runnable::run;
         this.limiters = new ServerLimiters(
@@ -157,9 +161,9 @@ public final class UndoQueue {
 
     private void reportDropped(Entry entry) {
         eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP);
-        SafeLog.log(
-                Level.WARNING,
-                () -> engineSettings.undo().capacity() + " undos are running already; lock '" + entry.request.name()
+        warnings.failed(
+                "undo",
+                engineSettings.undo().capacity() + " undos are running already; lock '" + entry.request.name()
                         + "' may stay locked until its TTL of " + entry.request.ttl() + " ends");
     }
 
@@ -274,6 +278,7 @@ public final class UndoQueue {
     }
 
     private void answered(Entry entry, long sentNanos) {
+        warnings.answered();
         boolean done = entry.isSecondAnswer(sentNanos, answerWithin.toNanos());
         entry.takeNextOwner().ifPresent(next -> addGrant(entry.slot, next));
         if (done) {

@@ -31,13 +31,13 @@ public final class SafeLog {
 
     /** Logs one line with the reason of a failure, and its stack trace at DEBUG. */
     public static void logFailure(Level level, Supplier<String> message, Throwable failure) {
-        log(level, () -> message.get() + ": " + firstLine(failure));
+        log(level, () -> withReason(message.get(), failure));
         log(Level.DEBUG, message, failure);
     }
 
-    private static String firstLine(Throwable failure) {
+    static String withReason(String message, Throwable failure) {
         String reason = failure instanceof LockException ? String.valueOf(failure.getMessage()) : failure.toString();
-        return reason.lines().findFirst().orElse("");
+        return message + ": " + reason.lines().findFirst().orElse("");
     }
 
     private static void ignoringFailures(Runnable logging) {

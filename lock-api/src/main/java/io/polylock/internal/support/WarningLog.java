@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support;
+
+import io.polylock.spi.LockClock;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+
+/**
+ * Logs the warnings that an outage repeats for many locks. Thread-safe; the logger is called outside the monitor.
+ *
+ * <ol>
+ *   <li>The first warning of a kind is logged at once. Further ones have the level DEBUG.
+ *   <li>Every 10 s, a summary has the number of these and the last of them. After 10 s without one, the kind begins anew.
+ *   <li>The recovery is logged when no kind is left, and the store has answered since its last failure.
+ * </ol>
+ */
+public final class WarningLog {
+
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    private final String store;
+    private final BiFunction<Duration, Runnable, LockClock.Scheduled> timer;
+    private final Map<Object, Repeats> kinds = new HashMap<>();
+    private volatile Health health = Health.GOOD;
+
+    private enum Health {
+        GOOD,
+        FAILING,
+        RECOVERING
+    }
+
+    private record Repeats(int count, String last) {
+        static final Repeats NONE = new Repeats(0, "");
+    }
+
+    /** @param store the subject of the line about the recovery */
+    public WarningLog(String store, BiFunction<Duration, Runnable, LockClock.Scheduled> timer) {
+        this.store = store;
+        this.timer = timer;
+    }
+
+    /** @param kind equal for the warnings that one summary counts */
+    public void warn(Object kind, String message) {
+        SafeLog.log(isFirst(kind, message) ? Level.WARNING : Level.DEBUG, message);
+    }
+
+    /** Warns of a failure of the store, which a recovery follows. */
+    public void failed(Object kind, String message) {
+        health = Health.FAILING;
+        warn(kind, message);
+    }
+
+    /** Adds the reason to the message, and logs the stack trace at DEBUG. */
+    public void failed(Object kind, String message, Throwable failure) {
+        failed(kind, SafeLog.withReason(message, failure));
+        SafeLog.log(Level.DEBUG, message, failure);
+    }
+
+    /** Costs one read of a field while the store works. */
+    public void answered() {
+        if (health == Health.FAILING) {
+            health = Health.RECOVERING;
+            logRecovery();
+        }
+    }
+
+    /** Logs the summaries that are not due yet. */
+    public void flush() {
+        List<Object> open;
+        synchronized (this) {
+            open = List.copyOf(kinds.keySet());
+        }
+        open.forEach(this::summarize);
+    }
+
+    private synchronized boolean isFirst(Object kind, String message) {
+        Repeats earlier = kinds.get(kind);
+        if (earlier == null) {
+            startInterval(kind);
+            return true;
+        }
+        kinds.put(kind, new Repeats(earlier.count + 1, message));
+        return false;
+    }
+
+    private synchronized void startInterval(Object kind) {
+        try {
+            timer.apply(INTERVAL, () -> summarize(kind));
+            kinds.put(kind, Repeats.NONE);
+        } catch (RuntimeException | OutOfMemoryError noThread) {
+            kinds.remove(kind); // without a timer no summary follows, so the next warning is logged at once
+        }
+    }
+
+    private void summarize(Object kind) {
+        Repeats repeats;
+        synchronized (this) {
+            repeats = kinds.getOrDefault(kind, Repeats.NONE);
+            if (repeats.count == 0) {
+                kinds.remove(kind);
+            } else {
+                startInterval(kind);
+            }
+        }
+        if (repeats.count == 0) {
+            logRecovery();
+        } else {
+            String others = " (and " + (repeats.count - 1) + " more like it within " + INTERVAL.toSeconds() + " s)";
+            SafeLog.log(Level.WARNING, repeats.count == 1 ? repeats.last : repeats.last + others);
+        }
+    }
+
+    private void logRecovery() {
+        synchronized (this) {
+            if (health != Health.RECOVERING || !kinds.isEmpty()) {
+                return;
+            }
+            health = Health.GOOD;
+        }
+        SafeLog.log(Level.INFO, store + " answers again");
+    }
+}
