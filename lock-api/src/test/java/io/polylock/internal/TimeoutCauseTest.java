@@ -16,8 +16,11 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.RenewResult;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -159,6 +162,9 @@ class TimeoutCauseTest {
         assertThat(failureOf(call, lock, Duration.ZERO)).hasMessageEndingWith("; all 8 permits were taken");
         assertThat(failureOf(call, lock, WAIT)).hasMessageEndingWith("; all 8 permits were taken");
 
+        // The probe shows free permits, which other calls take first.
+        fixture.backend.onRenewAll(
+                step -> Collections.nCopies(step.get().size(), new RenewResult.Answered(Ownership.ABSENT)));
         fixture.backend.onAcquire(step -> {
             fixture.blockFor(WAIT.dividedBy(2));
             return step.get();

@@ -39,7 +39,7 @@ final class QuorumEvents {
     }
 
     private WarningLog outagesOf(String node) {
-        return outages.computeIfAbsent(node, absent -> new WarningLog(node, workers::after));
+        return outages.computeIfAbsent(node, absent -> new WarningLog(node, workers));
     }
 
     void refuses(String node, String why) {

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 
 /**
  * Logs the warnings that an outage repeats for many locks. Thread-safe; the logger is called outside the monitor.
@@ -23,7 +22,7 @@ public final class WarningLog {
     private static final Duration INTERVAL = Duration.ofSeconds(10);
 
     private final String store;
-    private final BiFunction<Duration, Runnable, LockClock.Scheduled> timer;
+    private final LockClock.Workers workers;
     private final Map<Object, Repeats> kinds = new HashMap<>();
     private volatile Health health = Health.GOOD;
 
@@ -38,9 +37,9 @@ public final class WarningLog {
     }
 
     /** @param store the subject of the line about the recovery */
-    public WarningLog(String store, BiFunction<Duration, Runnable, LockClock.Scheduled> timer) {
+    public WarningLog(String store, LockClock.Workers workers) {
         this.store = store;
-        this.timer = timer;
+        this.workers = workers;
     }
 
     /** @param kind equal for the warnings that one summary counts */
@@ -89,7 +88,7 @@ public final class WarningLog {
 
     private synchronized void startInterval(Object kind) {
         try {
-            timer.apply(INTERVAL, () -> summarize(kind));
+            workers.after(INTERVAL, () -> summarize(kind));
             kinds.put(kind, Repeats.NONE);
         } catch (RuntimeException | OutOfMemoryError noThread) {
             kinds.remove(kind); // without a timer no summary follows, so the next warning is logged at once
