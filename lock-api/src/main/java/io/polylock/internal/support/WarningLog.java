@@ -42,7 +42,7 @@ public final class WarningLog {
         this.workers = workers;
     }
 
-    /** @param kind equal for the warnings that one summary counts */
+    /** Warnings of an equal kind share a summary. */
     public void warn(Object kind, String message) {
         SafeLog.log(isFirst(kind, message) ? Level.WARNING : Level.DEBUG, message);
     }
