@@ -60,7 +60,9 @@ record BenchmarkRun(Plan plan, List<Workload> workloads, Optional<String> url, P
         boolean isShort =
                 setup.candidate().role() == Role.BARE || supported.stream().allMatch(Workload::hasSeveralManagers);
         double seconds = isShort ? 4 : 10;
-        Duration time = supported.stream().anyMatch(Workload::isTimed) ? plan.seconds(seconds) : Duration.ZERO;
+        Duration time = supported.stream().anyMatch(each -> each.isTimed() && each != Workload.FIRST_CALL)
+                ? plan.seconds(seconds)
+                : Duration.ZERO;
         setup.client().run(Loads.busy(setup.store().url(), 2, time));
     }
 

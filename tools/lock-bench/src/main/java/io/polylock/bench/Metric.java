@@ -20,6 +20,10 @@ enum Metric {
     MEDIAN_WAIT("median wait, ms", 1),
     REQUESTS("scripts or statements", 0),
     SERVER_TIME("their time in the server, ms", 1),
+    FIRST_GRANT("first grant, ms", 0),
+    FIRST_COMMAND("first command of the bare client, ms", 0),
+    FIRST_DIFFERENCE("difference, ms", 0),
+    FIRST_RATIO("ratio", 2),
     COMPILATION("time of the JIT compiler, ms", 0);
 
     private final String title;

@@ -21,6 +21,10 @@ enum Workload {
             "An uncontended lock with a delay", "One thread acquires and releases a lock. The store is 2 ms away."),
     WAITING("The cost of waiting", "100 threads wait 8 s for a lock that another process holds."),
     RENEWAL("The cost of renewal", "1,000 locks are held for 12 s. The libraries renew a lock about every 10 s."),
+    FIRST_CALL(
+            "The first call",
+            "The processor time of a fresh JVM until its first grant by URL, and until the first command of the same client without"
+                    + " Polylock and, where the client allows it, without a pool."),
     // These come last, because their clients stay open.
     MANAGERS_16(
             "16 managers of one thread",
@@ -58,6 +62,14 @@ enum Workload {
             Candidate.POLYLOCK_MYSQL,
             Candidate.POLYLOCK_MONGODB);
 
+    private static final Set<Candidate> BY_URL = Set.of(
+            Candidate.POLYLOCK_REDIS,
+            Candidate.POLYLOCK_REDISSON,
+            Candidate.POLYLOCK_POSTGRES,
+            Candidate.POLYLOCK_QUORUM,
+            Candidate.POLYLOCK_MYSQL,
+            Candidate.POLYLOCK_MONGODB);
+
     private final String title;
     private final String description;
 
@@ -90,6 +102,7 @@ enum Workload {
                         || (candidate.role() == Role.POLYLOCK && candidate.store() == StoreType.REDIS);
             case MANAGERS_16, MANAGERS_16_PAUSING, MANAGERS_8, MANAGERS_8_PAUSING ->
                 WITH_SEVERAL_MANAGERS.contains(candidate);
+            case FIRST_CALL -> BY_URL.contains(candidate);
             case READ_WRITE -> WITH_READERS.contains(candidate);
         };
     }
@@ -111,7 +124,11 @@ enum Workload {
 
     /** Returns true if a round that does not count comes first. The four loads of {@link ManagerTurns} share one. */
     boolean hasWarmUpRound() {
-        return isTimed() && this != MANAGERS_16_PAUSING && this != MANAGERS_8 && this != MANAGERS_8_PAUSING;
+        return isTimed()
+                && this != FIRST_CALL
+                && this != MANAGERS_16_PAUSING
+                && this != MANAGERS_8
+                && this != MANAGERS_8_PAUSING;
     }
 
     /** Runs one round. */
@@ -130,6 +147,7 @@ enum Workload {
             case UNCONTENDED_DELAYED -> client.run(Loads.uncontended(delayed, plan.seconds(0.25)));
             case WAITING -> ServerCosts.waiting(setup, 100, plan.seconds(8));
             case RENEWAL -> ServerCosts.renewal(setup, 1_000, plan.seconds(12));
+            case FIRST_CALL -> FirstCall.of(setup.candidate(), direct).measure(plan.rounds());
             case MANAGERS_16 -> client.run(new ManagerTurns(direct, 16, 1, Duration.ZERO, plan.seconds(1)));
             case MANAGERS_16_PAUSING -> client.run(new ManagerTurns(direct, 16, 1, PAUSE, plan.seconds(1)));
             case MANAGERS_8 -> client.run(new ManagerTurns(direct, 8, 2, Duration.ZERO, plan.seconds(1)));

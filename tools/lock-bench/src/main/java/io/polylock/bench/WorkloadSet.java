@@ -14,6 +14,7 @@ enum WorkloadSet {
     UNCONTENDED,
     WAITING,
     RENEWAL,
+    FIRST_CALL,
     MANAGERS,
     READ_WRITE,
     COST;
@@ -28,6 +29,7 @@ enum WorkloadSet {
             case UNCONTENDED -> List.of(Workload.UNCONTENDED, Workload.UNCONTENDED_DELAYED);
             case WAITING -> List.of(Workload.WAITING);
             case RENEWAL -> List.of(Workload.RENEWAL);
+            case FIRST_CALL -> List.of(Workload.FIRST_CALL);
             case MANAGERS ->
                 List.of(
                         Workload.MANAGERS_16,

@@ -5,7 +5,7 @@
  * <ul>
  *   <li>Libraries: {@code Candidate} and the implementations of {@code LockClient}.
  *   <li>Servers: {@code StoreType}, the implementations of {@code RunningStore}, and {@code DelayProxy}.
- *   <li>Measurements: {@code Workload}, {@code Loads} and {@code ServerCosts}.
+ *   <li>Measurements: {@code Workload}, {@code Loads}, {@code FirstCall} and {@code ServerCosts}.
  *   <li>Execution: {@code BenchmarkRun} gives each candidate a {@code Setup}, whose {@code Client} runs in its own JVM.
  *   <li>Output: {@code Results}, {@code Report} and {@code ChartWriter}.
  * </ul>

@@ -38,6 +38,10 @@ class BenchIT {
                                 .containsKey(Metric.GRANTS);
                     }
                 }
+                if (Workload.FIRST_CALL.supports(candidate)) {
+                    // fails if a program does not get its lock, as when a jar is missing
+                    assertThat(FirstCall.of(candidate, store.url()).measure(1)).containsKey(Metric.FIRST_RATIO);
+                }
             }
         }
     }
