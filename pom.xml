@@ -291,6 +291,8 @@
               <arg>-Xlint:all,-processing,-serial,-exports,-requires-automatic,-requires-transitive-automatic,-classfile</arg>
               <arg>-Xdoclint:all,-missing</arg>
               <arg>-Werror</arg>
+              <!-- a fresh JVM would generate classes for each shape of concatenation -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.redisson.client.codec.StringCodec;
 import org.redisson.config.Config;
 import org.redisson.config.ConstantDelay;
 import org.redisson.config.SingleServerConfig;
@@ -58,6 +59,7 @@ final class RedissonUrl {
             this.config = fromOptions(host, database);
             this.withoutPasswords = url.scheme() + "://" + host + "/" + database;
         }
+        config.setCodec(StringCodec.INSTANCE); // locks need no codec, and the default one loads Kryo
     }
 
     /**

@@ -24,7 +24,12 @@ import java.util.stream.IntStream;
 record BlockingNodeAdapter(LockBackend backend, NodeThreads threads) implements AsyncQuorumMember {
 
     /** The grant of a node that is no {@link QuorumMember}. Its values have no meaning. */
-    static final Vote.Joined PLAIN_GRANT = new Vote.Joined(1, "", Duration.ZERO, 0, Vote.Joined.Before.GIVERS);
+    private static final Vote.Joined PLAIN_GRANT = new Vote.Joined(1, "", Duration.ZERO, 0, Vote.Joined.Before.GIVERS);
+
+    @SuppressWarnings("ReferenceEquality") // the first equals of a record generates dozens of classes
+    static boolean isPlainGrant(Vote vote) {
+        return vote == PLAIN_GRANT;
+    }
 
     @Override
     public CompletionStage<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {

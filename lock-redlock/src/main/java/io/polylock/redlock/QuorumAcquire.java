@@ -102,7 +102,7 @@ final class QuorumAcquire {
         votes.received().forEach((node, vote) -> {
             if (vote instanceof Acquisition.Contended contended) {
                 decision.contended(contended.freeIn());
-            } else if (vote.equals(BlockingNodeAdapter.PLAIN_GRANT)) {
+            } else if (BlockingNodeAdapter.isPlainGrant(vote)) {
                 decision.granted();
             } else {
                 decision.joined(node.number(), (Vote.Joined) vote);
@@ -286,7 +286,7 @@ final class QuorumAcquire {
     /** The remaining quarantine of each node whose vote does not count, the shortest first. */
     private List<Duration> timesUntilCounting(Answers<Vote.Join> votes) {
         return votes.received().values().stream()
-                .filter(vote -> vote instanceof Vote.Joined && !vote.equals(BlockingNodeAdapter.PLAIN_GRANT))
+                .filter(vote -> vote instanceof Vote.Joined && !BlockingNodeAdapter.isPlainGrant(vote))
                 .map(vote -> options.quarantine().minus(((Vote.Joined) vote).age()))
                 .filter(left -> left.compareTo(Duration.ZERO) > 0)
                 .sorted()

@@ -111,7 +111,7 @@ final class QuorumNode {
     CompletableFuture<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
         long sentMicros = shared.clock.epochMicros();
         return releases.join(request, giver).thenApply(vote -> {
-            if (vote instanceof Vote.Joined joined && !joined.equals(BlockingNodeAdapter.PLAIN_GRANT)) {
+            if (vote instanceof Vote.Joined joined && !BlockingNodeAdapter.isPlainGrant(joined)) {
                 shared.clocks.record(this, joined.clockMicros(), sentMicros);
                 health.memorySeen(joined.incarnation(), joined.age());
             }

@@ -5,8 +5,8 @@ import io.polylock.redlock.QuorumDecision.Rules;
 import io.polylock.spi.Vote;
 import io.polylock.spi.Vote.Joined;
 import io.polylock.spi.Vote.Joined.Before;
+import io.polylock.spi.Vote.Refused.Reason;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -44,13 +44,22 @@ record TokenPlan(long token, List<Integer> targets) {
 
     /** True if a majority has stored the token, so that the lock is acquired. */
     static boolean isConfirmed(Collection<Vote.Confirmation> answers, Rules rules) {
-        return Collections.frequency(answers, new Vote.Confirmed()) >= rules.majority();
+        int confirmed = 0;
+        for (Vote.Confirmation answer : answers) {
+            confirmed += answer instanceof Vote.Confirmed ? 1 : 0;
+        }
+        return confirmed >= rules.majority();
     }
 
     /** True if the token is confirmed, or another owner has prevented that. After faults of nodes, every answer matters. */
     boolean isDecided(Collection<Vote.Confirmation> answers, Rules rules) {
-        int overtaken = Collections.frequency(answers, new Vote.Refused(Vote.Refused.Reason.NOT_OWNER))
-                + Collections.frequency(answers, new Vote.Refused(Vote.Refused.Reason.OUTDATED));
+        int overtaken = 0;
+        for (Vote.Confirmation answer : answers) {
+            if (answer instanceof Vote.Refused refused
+                    && (refused.reason() == Reason.NOT_OWNER || refused.reason() == Reason.OUTDATED)) {
+                overtaken++;
+            }
+        }
         return isConfirmed(answers, rules) || targets.size() - overtaken < rules.majority();
     }
 

@@ -26,12 +26,13 @@ final class JfrEvents {
 
     private JfrEvents() {}
 
-    static boolean areAvailable() {
-        return FlightRecorder.isAvailable();
+    /** Unlike {@link FlightRecorder#isAvailable}, this loads no other part of the Flight Recorder. */
+    static boolean isInitialized() {
+        return FlightRecorder.isInitialized();
     }
 
     static boolean areRecorded() {
-        return FlightRecorder.isInitialized() && Types.anyEnabled();
+        return isInitialized() && Types.anyEnabled();
     }
 
     /** Loaded when the first recording exists. */

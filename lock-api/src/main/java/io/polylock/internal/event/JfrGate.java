@@ -33,7 +33,8 @@ final class JfrGate {
 
     private static boolean available() {
         try {
-            return JfrEvents.areAvailable();
+            var unused = JfrEvents.isInitialized();
+            return true;
         } catch (LinkageError noModule) {
             return false;
         }

@@ -4,7 +4,6 @@ package io.polylock.internal.support;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 
@@ -41,7 +40,9 @@ public final class ModuleVersions {
      * @throws IllegalStateException if one of them has another version than lock-api
      */
     public static void requireEqual(Class<?> caller) {
-        MISMATCH.get(caller).ifPresent(message -> {
+        // One search serves all classes of this loader, because each absent file is sought in every module of the JDK.
+        Class<?> key = caller.getClassLoader() == ModuleVersions.class.getClassLoader() ? ModuleVersions.class : caller;
+        MISMATCH.get(key).ifPresent(message -> {
             throw new IllegalStateException(message);
         });
     }
@@ -62,7 +63,8 @@ public final class ModuleVersions {
      * Empty if the module or the file is absent.
      */
     private static Optional<String> version(String module, Class<?> caller) {
-        ClassLoader loader = Objects.requireNonNullElseGet(caller.getClassLoader(), ClassLoader::getSystemClassLoader);
+        ClassLoader loader =
+                caller.getClassLoader() == null ? ClassLoader.getSystemClassLoader() : caller.getClassLoader();
         Properties properties = new Properties();
         try (InputStream file =
                 loader.getResourceAsStream("META-INF/maven/io.polylock/" + module + "/pom.properties")) {

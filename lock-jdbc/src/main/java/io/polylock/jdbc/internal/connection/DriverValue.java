@@ -41,12 +41,13 @@ public final class DriverValue {
                 String name = member.substring(separator + 1);
                 if (name.startsWith("get")) {
                     Method getter = owner.getMethod(name);
-                    steps.add(getter::invoke);
+                    // A reference to a method that checks its caller would take much longer to link.
+                    steps.add(value -> getter.invoke(value));
                     type = getter.getReturnType();
                 } else {
                     Field field = owner.getDeclaredField(name);
                     field.setAccessible(true);
-                    steps.add(field::get);
+                    steps.add(value -> field.get(value));
                     type = field.getType();
                 }
             }
