@@ -13,4 +13,15 @@ public non-sealed interface BatchRenewal extends BackendFeature {
      * @return one result for each request, in the same order
      */
     List<RenewResult> renewAll(List<LockRequest> requests);
+
+    /**
+     * Shows which locks are taken, for the search for a free permit. A backend whose renewal is a write and then a read can leave out the
+     * write.
+     *
+     * @param requests exclusive requests whose owner holds no lock
+     * @return the results that {@link #renewAll} has for them
+     */
+    default List<RenewResult> probeAll(List<LockRequest> requests) {
+        return renewAll(requests);
+    }
 }

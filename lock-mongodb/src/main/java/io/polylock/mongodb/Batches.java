@@ -77,6 +77,13 @@ final class Batches {
                 .toList();
     }
 
+    List<RenewResult> probe(List<Update> updates, Deadline deadline) {
+        Map<String, LockDocument> found = read(updates, deadline);
+        return updates.stream()
+                .<RenewResult>map(update -> new RenewResult.Answered(update.ownership(found)))
+                .toList();
+    }
+
     /** Ends each request whose statement has failed. */
     private long write(List<BatchedRequest<Update, LockDocument>> batch, Function<Update, BsonDocument> statement) {
         return write(

@@ -3,6 +3,7 @@ package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
 import io.polylock.mongodb.Change.Client;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -13,13 +14,14 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
 import org.bson.BsonString;
 
 /** Applies a {@link Change} to the document of a lock. Thread-safe. */
-final class LockCollection {
+final class LockCollection implements BatchRenewal {
 
     private final Commands commands;
     private final Batches batches;
@@ -70,14 +72,25 @@ final class LockCollection {
                 request.answerWithin(), deadline -> commands.modify(commands.findAndModify(update), deadline));
     }
 
-    List<RenewResult> renewAll(List<LockRequest> requests) {
+    @Override
+    public List<RenewResult> renewAll(List<LockRequest> requests) {
+        return send(requests, batches::renew);
+    }
+
+    @Override
+    public List<RenewResult> probeAll(List<LockRequest> requests) {
+        return send(requests, batches::probe);
+    }
+
+    private List<RenewResult> send(
+            List<LockRequest> requests, BiFunction<List<Update>, Deadline, List<RenewResult>> batch) {
         List<Update> updates =
                 requests.stream().map(request -> update(Change.RENEW, request)).toList();
         try {
             return requests.stream()
                     .map(LockRequest::answerWithin)
                     .min(Comparator.naturalOrder())
-                    .map(limit -> EarlyTimeouts.repeat(limit, deadline -> batches.renew(updates, deadline)))
+                    .map(limit -> EarlyTimeouts.repeat(limit, deadline -> batch.apply(updates, deadline)))
                     .orElse(List.of());
         } catch (LockBackendException e) {
             return Collections.nCopies(requests.size(), new RenewResult.Failed(e));

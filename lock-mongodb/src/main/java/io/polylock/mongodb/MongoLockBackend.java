@@ -6,7 +6,6 @@ import io.polylock.internal.support.ModuleVersions;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
@@ -43,7 +42,7 @@ public final class MongoLockBackend implements LockBackend {
         features = List.of(
                 new Fencing() {},
                 handover,
-                (BatchRenewal) locks::renewAll,
+                locks,
                 signals,
                 ReadLeases.of(this, locks::holdBackReaders),
                 new MongoInspection(commands, locks),

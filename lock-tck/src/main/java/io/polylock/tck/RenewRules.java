@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -230,6 +231,13 @@ abstract class RenewRules extends RuleGroup {
 
         assertIterableEquals(
                 expected.values(), renewAll(batch, List.copyOf(expected.keySet())), "the results of a batch");
+        List<LockRequest> strangers = Stream.of(successor, expired, last)
+                .map(lease -> environment().request(lease.name().value(), SHORT))
+                .toList();
+        assertEquals(
+                List.of(OTHER_OWNER, ABSENT, OTHER_OWNER),
+                assertDoesNotThrow(() -> batch.probeAll(strangers)),
+                "the results of a probe");
 
         assertTrue(environment().isFree(backend, expired.name().value()), "a batch restored a lock that had expired");
         time().elapse(SHORT.multipliedBy(2));

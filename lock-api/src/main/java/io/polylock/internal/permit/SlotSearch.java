@@ -205,7 +205,6 @@ public final class SlotSearch {
                 .toList();
     }
 
-    /** Renews the slots with a new owner token, which changes nothing (REN-2, REN-3) and shows whether they have an owner. */
     private PendingAttempt probe(List<Slot> slots) {
         slots.forEach(slot -> probed.set(slot.permit()));
         OwnerToken newOwner = OwnerToken.random();
@@ -213,7 +212,7 @@ public final class SlotSearch {
                 .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), timeLimit))
                 .toList();
         BatchRenewal batchRenewal = sender.store().batchRenewal(options.mode()).orElseThrow();
-        CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> batchRenewal.renewAll(requests));
+        CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> batchRenewal.probeAll(requests));
         return new PendingAttempt(answer, () -> {
             try {
                 skipOwned(slots, Futures.resultOf(answer));

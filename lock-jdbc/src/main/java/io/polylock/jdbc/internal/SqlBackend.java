@@ -199,6 +199,13 @@ public final class SqlBackend implements LockBackend {
             return Renewals.byMode(requests, batch -> renewBatch(batch, deadline));
         }
 
+        @Override
+        public List<RenewResult> probeAll(List<LockRequest> requests) {
+            Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
+            return Renewals.byMode(
+                    requests, batch -> database.await(deadline).batches().probeAll(Renewals.until(deadline, batch)));
+        }
+
         private List<RenewResult> renewBatch(List<LockRequest> batch, Deadline deadline) {
             try {
                 return renewals.runAll(

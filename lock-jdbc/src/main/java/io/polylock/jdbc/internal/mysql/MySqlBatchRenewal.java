@@ -51,6 +51,14 @@ record MySqlBatchRenewal(
         }
     }
 
+    @Override
+    public List<RenewResult> probeAll(List<LockRequest> requests) {
+        return results(
+                requests,
+                request -> new RenewResult.Answered(Ownership.HELD),
+                Deadline.in(Renewals.timeLimit(requests)));
+    }
+
     /** The own pool's sessions end a wait by themselves. A cancel request would also fail a statement that only waits for a replica. */
     private Deadline rowWaitEnd(Deadline deadline) {
         Deadline share = deadline.share(WAIT_PARTS, Duration.ZERO);

@@ -60,6 +60,11 @@ record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, Pos
         return results;
     }
 
+    @Override
+    public List<RenewResult> probeAll(List<LockRequest> requests) {
+        return findReasons(requests, Deadline.in(Renewals.timeLimit(requests)));
+    }
+
     /** Returns the keys of the renewed leases. */
     private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
         boolean isRead = requests.get(0).isRead();
