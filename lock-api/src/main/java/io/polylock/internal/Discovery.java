@@ -15,7 +15,6 @@ import java.util.ServiceConfigurationError;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -105,18 +104,18 @@ public final class Discovery {
     private static List<LockBackendFactory> matching(Map<String, LockBackendFactory> factories, BackendUrl url) {
         String scheme = url.scheme();
         String withSubprotocol = scheme + ":" + url.rest().split(":", 2)[0];
-        List<Predicate<Set<String>>> bestFirst = List.of(
-                schemes -> schemes.contains(withSubprotocol),
-                schemes ->
-                        schemes.contains(scheme) && schemes.stream().noneMatch(each -> each.startsWith(scheme + ":")),
-                schemes -> schemes.contains(scheme));
-        return bestFirst.stream()
-                .map(opens -> factories.values().stream()
-                        .filter(factory -> opens.test(factory.schemes()))
-                        .toList())
-                .filter(found -> !found.isEmpty())
-                .findFirst()
-                .orElse(List.of());
+        List<LockBackendFactory> exact = new ArrayList<>();
+        List<LockBackendFactory> general = new ArrayList<>();
+        List<LockBackendFactory> any = new ArrayList<>();
+        for (LockBackendFactory factory : factories.values()) {
+            Set<String> schemes = factory.schemes();
+            if (schemes.contains(withSubprotocol)) {
+                exact.add(factory);
+            } else if (schemes.contains(scheme)) {
+                (schemes.stream().anyMatch(each -> each.startsWith(scheme + ":")) ? any : general).add(factory);
+            }
+        }
+        return !exact.isEmpty() ? exact : !general.isEmpty() ? general : any;
     }
 
     private static void addIfPresent(String name, Map<String, LockBackendFactory> factories, List<String> errors) {

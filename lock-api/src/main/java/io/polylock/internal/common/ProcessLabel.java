@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.common;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.FileInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.InputStream;
 
 /**
  * Creates the default label of a manager. Reads the host name without a name service, because that can block for
@@ -34,8 +36,8 @@ public final class ProcessLabel {
                 return value;
             }
         }
-        try {
-            String name = Files.readString(Path.of("/etc/hostname")).strip();
+        try (InputStream file = new FileInputStream("/etc/hostname")) { // Files would load 20 more classes
+            String name = new String(file.readAllBytes(), UTF_8).strip();
             return name.isEmpty() ? UNKNOWN : name;
         } catch (IOException noSuchFile) {
             return UNKNOWN;

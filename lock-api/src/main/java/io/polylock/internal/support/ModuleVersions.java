@@ -28,7 +28,7 @@ public final class ModuleVersions {
     private static final ClassValue<Optional<String>> MISMATCH = new ClassValue<>() {
         @Override
         protected Optional<String> computeValue(Class<?> type) {
-            return version(API, ModuleVersions.class).flatMap(api -> mismatch(api, type));
+            return mismatch(type);
         }
     };
 
@@ -42,20 +42,23 @@ public final class ModuleVersions {
     public static void requireEqual(Class<?> caller) {
         // One search serves all classes of this loader, because each absent file is sought in every module of the JDK.
         Class<?> key = caller.getClassLoader() == ModuleVersions.class.getClassLoader() ? ModuleVersions.class : caller;
-        MISMATCH.get(key).ifPresent(message -> {
-            throw new IllegalStateException(message);
-        });
+        Optional<String> mismatch = MISMATCH.get(key);
+        if (mismatch.isPresent()) {
+            throw new IllegalStateException(mismatch.get());
+        }
     }
 
-    private static Optional<String> mismatch(String apiVersion, Class<?> caller) {
-        return OTHERS.stream()
-                .flatMap(module -> version(module, caller)
-                        .filter(version -> !version.equals(apiVersion))
-                        .map(
-                                version -> module + " " + version + " does not work with " + API + " " + apiVersion
-                                        + ": give all modules of Polylock the same version, for example by importing io.polylock:lock-bom")
-                        .stream())
-                .findFirst();
+    private static Optional<String> mismatch(Class<?> caller) {
+        Optional<String> api = version(API, ModuleVersions.class);
+        for (String module : OTHERS) {
+            Optional<String> version = version(module, caller);
+            if (api.isPresent() && version.isPresent() && !version.equals(api)) {
+                return Optional.of(
+                        module + " " + version.get() + " does not work with " + API + " " + api.get()
+                                + ": give all modules of Polylock the same version, for example by importing io.polylock:lock-bom");
+            }
+        }
+        return Optional.empty();
     }
 
     /**
