@@ -2,6 +2,7 @@
 package io.polylock.redis;
 
 import io.polylock.internal.support.Retention;
+import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterSharding;
@@ -20,7 +21,6 @@ import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.feature.OneTimeMessage;
 import io.polylock.redis.internal.feature.RedisAsyncQuorumMember;
 import io.polylock.redis.internal.feature.RedisAsyncRequests;
-import io.polylock.redis.internal.feature.RedisBatchRenewal;
 import io.polylock.redis.internal.feature.RedisHandover;
 import io.polylock.redis.internal.feature.RedisInspection;
 import io.polylock.redis.internal.feature.RedisOperations;
@@ -222,7 +222,12 @@ record RedisBackendBuilder(
             Optional<RedisReleaseSignals> signals) {
         List<BackendFeature> features = new ArrayList<>();
         features.add(new RedisHandover(operations, closable));
-        features.add(access == Access.CLIENT ? new GuardedResending() : new RedisBatchRenewal(operations, closable));
+        features.add(
+                access == Access.CLIENT
+                        ? new GuardedResending()
+                        : new SharedRenewals(
+                                () -> deployment == DeploymentMode.CLUSTER,
+                                (leases, deadline) -> operations.renewAll(leases, closable, deadline)));
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {
             features.add(new ClusterInspection(keys, cluster, closable));

@@ -100,7 +100,7 @@ class CompanionKeyIT {
         for (Script.Call call : List.of(
                 calls.acquire(week, Optional.empty()),
                 calls.join(week, Optional.empty(), Optional.empty()),
-                calls.renew(week.withTtl(Duration.ofHours(249))),
+                calls.renew(List.of(week.withTtl(Duration.ofHours(249)))),
                 calls.watch(week.name(), "polylock:test"),
                 calls.release(week, Optional.empty()))) {
             assertThat(redis.eval(strict + new String(call.script().text(), UTF_8), call.keys(), call.arguments()))

@@ -501,7 +501,7 @@ class RedisClusterIT {
         LockRequest request = fresh(NAME);
         try (ClusterScriptExecutor executor = new ClusterScriptExecutor(topology)) {
             ServerProxy proxy = requireNonNull(proxies.get(cluster.ownerOf(KEY).port()));
-            executor.run(calls.renew(request), QueueKind.HOLDER, Deadline.in(HastyRequests.ANSWER_WITHIN));
+            executor.run(calls.renew(List.of(request)), QueueKind.HOLDER, Deadline.in(HastyRequests.ANSWER_WITHIN));
             proxy.forgetRequests();
             proxy.faults().cutNextReply();
 

@@ -247,7 +247,8 @@ class RedisReplicasIT {
         try (FakeServer answersOnce = FakeServer.replyingWith(":1\r\n");
                 LockBackend backend =
                         new RedisLockBackendFactory().open(BackendUrl.parse(answersOnce.url("") + "?replicas=1"))) {
-            List<LockRequest> all = List.of(fresh("a"), fresh("b"));
+            // leases with different TTLs share no script, so the second reply is missing
+            List<LockRequest> all = List.of(fresh("a"), fresh("b").withTtl(Duration.ofHours(1)));
 
             assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(all))
                     .hasOnlyElementsOfType(RenewResult.Failed.class);

@@ -79,15 +79,6 @@ final class LockScripts {
     /** Sets {@code kind} to the type of the lock's key, and defines the functions that read the lock. */
     static final String LOCK = KIND + LOCK_FUNCTIONS;
 
-    /** Returns unless the owner holds the lock. */
-    private static final String REQUIRE_OWNER =
-            """
-            if not is_held_by(ARGV[1]) then
-              write_nothing()
-              return kind == 'none' and 0 or -1
-            end
-            """;
-
     /** A function that reads the companion. Returns an empty text for a foreign value. */
     static final String COMPANION =
             """
@@ -227,38 +218,51 @@ final class LockScripts {
             """);
 
     /**
-     * Lets the companion outlast a lease of ARGV[2] ms by the retention ARGV[3]. Extends it by a sixth of the retention more than
-     * needed, at most ten minutes, so that most renewals write only the lock.
+     * Lets the companions outlast leases of {@code ttl} ms by the retention. Extends them by a sixth of the retention more than
+     * needed, at most ten minutes, so that most renewals write only the lock. Reads the arguments of {@link #RENEW}.
      */
-    static final String EXTEND_COMPANION =
+    static final String EXTEND_COMPANIONS =
             """
-            local keep = ARGV[2] + ARGV[3]
-            local companion_ttl = redis.call('pttl', KEYS[2])
-            if companion_ttl >= 0 and companion_ttl < keep then
-              redis.call('pexpire', KEYS[2], text(keep + math.min(ARGV[3] / 6, 600000)))
+            local ttl_text, retention = ARGV[#KEYS / 2 + 1], ARGV[#KEYS / 2 + 2]
+            local ttl, keep, extended = tonumber(ttl_text), ttl_text + retention, false
+            for i = 2, #KEYS, 2 do
+              local companion_ttl = redis.call('pttl', KEYS[i])
+              if companion_ttl >= 0 and companion_ttl < keep then
+                extended = extended or string.format('%.0f', keep + math.min(retention / 6, 600000))
+                redis.call('pexpire', KEYS[i], extended)
+              end
             end
             """;
 
     /**
-     * ARGV: 1 owner, 2 TTL in ms, 3 retention in ms. Returns 1 if the lease is renewed, 0 if there
+     * Renews one or more leases: all or none. KEYS: lock and companion of each. ARGV: the owner of each, then the TTL and the retention
+     * in ms. Returns 1 if they are renewed. Otherwise it describes the first that is not held: 0 if there
      * is no lock, -1 if it has another owner, and -3 if an RReadWriteLock has taken it too. Never shortens the expiry of a key.
      * If replicas are counted, the 1 is in a list with their number.
      */
     static final LuaScript RENEW = LuaScript.of(
-            LOCK,
-            REQUIRE_OWNER,
             """
-            if redis.call('hexists', KEYS[1], 'mode') == 1 then
-              write_nothing()
-              return -3
+            for i = 1, #KEYS / 2 do
+              local lock = KEYS[2 * i - 1]
+              if redis.pcall('hexists', lock, ARGV[i]) ~= 1 or redis.call('hexists', lock, 'mode') == 1 then
+                local KEYS = {lock}
+            """,
+            LOCK,
+            """
+                local is_own = is_held_by(ARGV[i])
+                write_nothing()
+                return is_own and -3 or kind == 'none' and 0 or -1
+              end
             end
             """,
             COUNT_REPLICAS,
-            EXTEND_COMPANION,
+            EXTEND_COMPANIONS,
             """
-            local left = redis.call('pttl', KEYS[1])
-            if left < tonumber(ARGV[2]) or replicas then -- a replica acknowledges only what was written
-              redis.call('pexpire', KEYS[1], text(math.max(left, ARGV[2])))
+            for i = 1, #KEYS, 2 do
+              local left = redis.call('pttl', KEYS[i])
+              if left < ttl or replicas then -- a replica acknowledges only what was written
+                redis.call('pexpire', KEYS[i], left > ttl and string.format('%.0f', left) or ttl_text)
+              end
             end
             return with_replicas(1)
             """);

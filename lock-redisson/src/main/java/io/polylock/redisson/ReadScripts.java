@@ -76,7 +76,7 @@ final class ReadScripts {
             end
             """,
             LockScripts.COUNT_REPLICAS,
-            LockScripts.EXTEND_COMPANION,
+            LockScripts.EXTEND_COMPANIONS,
             """
             local function replace(value, expiry)
               if expiry then

@@ -6,11 +6,11 @@ import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.ScriptQueues.Kind;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -93,7 +93,7 @@ public final class RedissonLockBackend implements LockBackend {
         if (internals.isCluster()) {
             features.add((Sharding) lock -> executor.masterOf(() -> internals.key(lock)));
         }
-        features.add((BatchRenewal) this::renewAll);
+        features.add(new SharedRenewals(internals::isCluster, this::renewAll));
     }
 
     /**
@@ -155,12 +155,15 @@ public final class RedissonLockBackend implements LockBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return parser.ownership(acknowledgement.run(calls.renew(request), Deadline.in(request.answerWithin())));
+        return parser.ownership(
+                acknowledgement.run(calls.renew(List.of(request)), Deadline.in(request.answerWithin())));
     }
 
-    private List<RenewResult> renewAll(List<LockRequest> requests) {
+    private List<RenewResult> renewAll(List<List<LockRequest>> leases, Deadline deadline) {
         executor.requireOpen();
-        return queues.runNow(requests, calls::renew).stream().map(this::renewed).toList();
+        return queues.runNow(leases, calls::renew, deadline).stream()
+                .map(this::renewed)
+                .toList();
     }
 
     private RenewResult renewed(BatchedRequest<?, Object> renewal) {

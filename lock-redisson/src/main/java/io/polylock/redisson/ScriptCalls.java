@@ -6,6 +6,7 @@ import io.polylock.internal.support.redis.LuaScript;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -47,12 +48,17 @@ final class ScriptCalls {
         return call(LockScripts.HAND_OVER, heir.name(), concat(arguments, countReplicas));
     }
 
-    ScriptCall renew(LockRequest request) {
-        String owner = request.isRead() ? request.owner().value() : ownerField(request.owner());
-        return call(
-                request.isRead() ? ReadScripts.RENEW : LockScripts.RENEW,
-                request.name(),
-                concat(List.of(owner, ttlMillis(request), retentionMillis), countReplicas));
+    /** Renews one reader, or exclusive leases with the same TTL. */
+    ScriptCall renew(List<LockRequest> leases) {
+        List<String> keys = new ArrayList<>();
+        List<String> arguments = new ArrayList<>();
+        for (LockRequest lease : leases) {
+            String key = internals.key(lease.name());
+            keys.addAll(List.of(key, RedissonKeys.companion(key)));
+            arguments.add(lease.isRead() ? lease.owner().value() : ownerField(lease.owner()));
+        }
+        arguments.addAll(concat(List.of(ttlMillis(leases.get(0)), retentionMillis), countReplicas));
+        return new ScriptCall(leases.get(0).isRead() ? ReadScripts.RENEW : LockScripts.RENEW, keys, arguments);
     }
 
     ScriptCall release(LockRequest request) {

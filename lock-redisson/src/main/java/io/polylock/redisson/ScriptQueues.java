@@ -7,8 +7,6 @@ import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RequestQueue;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
-import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -97,21 +95,17 @@ final class ScriptQueues implements AutoCloseable {
         }
     }
 
-    /** Sends the scripts of holders in few round trips from the calling thread, past the queues, within the shortest time limit. */
+    /** Sends a script for each list of leases in few round trips from the calling thread, past the queues. */
     List<BatchedRequest<Supplier<ScriptCall>, Object>> runNow(
-            List<LockRequest> requests, Function<LockRequest, ScriptCall> script) {
-        Duration limit = requests.stream()
-                .map(LockRequest::answerWithin)
-                .min(Comparator.naturalOrder())
-                .orElse(Duration.ZERO);
-        List<Supplier<ScriptCall>> calls = requests.stream()
-                .<Supplier<ScriptCall>>map(request -> () -> script.apply(request))
+            List<List<LockRequest>> leases, Function<List<LockRequest>, ScriptCall> script, Deadline deadline) {
+        List<Supplier<ScriptCall>> calls = leases.stream()
+                .<Supplier<ScriptCall>>map(some -> () -> script.apply(some))
                 .toList();
-        return requests.isEmpty()
+        return leases.isEmpty()
                 ? List.of()
-                : master(() -> internals.key(requests.get(0).name()))
+                : master(() -> internals.key(leases.get(0).get(0).name()))
                         .queue(Kind.HAND_OVER)
-                        .runNow(calls, Deadline.in(limit));
+                        .runNow(calls, deadline);
     }
 
     /** Runs a script without blocking. */

@@ -4,6 +4,7 @@ package io.polylock.redis.internal.feature;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.execution.QueueKind;
+import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.QueuePosition;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
@@ -12,13 +13,16 @@ import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.redis.internal.signal.RedisReleaseSignals;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Memory;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
 import io.polylock.spi.Vote;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Defines each operation on a lock. The backend and its features only execute them. Thread-safe. */
@@ -62,8 +66,27 @@ public final class RedisOperations {
     }
 
     public RedisOperation<Ownership> renew(LockRequest request) {
-        Script.Call call = request.isRead() ? calls.renewRead(request) : calls.renew(request);
-        return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), replies::ownership);
+        return new RedisOperation<>(
+                calls.renew(List.of(request)), QueueKind.HOLDER, request.answerWithin(), replies::ownership);
+    }
+
+    /** Runs one script for each list of leases, in few round trips. */
+    public List<RenewResult> renewAll(List<List<LockRequest>> leases, ScriptExecutor executor, Deadline deadline) {
+        return executor.runAll(leases.stream().map(calls::renew).toList(), deadline).stream()
+                .map(result -> renewed(result, executor))
+                .toList();
+    }
+
+    private RenewResult renewed(ScriptExecutor.Result result, ScriptExecutor executor) {
+        if (result instanceof ScriptExecutor.Result.Failed failed) {
+            return new RenewResult.Failed(failed.failure());
+        }
+        try {
+            return new RenewResult.Answered(
+                    replies.ownership(((ScriptExecutor.Result.Reply) result).value(), executor.place()));
+        } catch (LockBackendException e) {
+            return new RenewResult.Failed(e);
+        }
     }
 
     public RedisOperation<Ownership> release(LockRequest request) {

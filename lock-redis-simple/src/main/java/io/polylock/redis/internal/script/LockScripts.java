@@ -344,36 +344,45 @@ public final class LockScripts {
                     "return 1")
             .withLeaseReply(reply -> reply.equals(1L));
 
-    /** Lets the companion key outlast a lease that is renewed for ARGV[2] ms. */
-    static final String EXTEND_COMPANION =
+    /** Lets the companion keys outlast leases that are renewed for {@code ttl} ms, the last argument. */
+    static final String EXTEND_COMPANIONS =
             """
-            local companion_ttl = ARGV[2] + retention
-            local companion_left = redis.call('pttl', KEYS[2])
-            if companion_left >= 0 and companion_left < companion_ttl then
-              redis.call('pexpire', KEYS[2], string.format('%.0f', companion_ttl + slack))
+            local ttl = tonumber(ARGV[#ARGV])
+            local extended = false
+            for i = 2, #KEYS, 2 do
+              local companion_left = redis.call('pttl', KEYS[i])
+              if companion_left >= 0 and companion_left < ttl + retention then
+                extended = extended or string.format('%.0f', ttl + retention + slack)
+                redis.call('pexpire', KEYS[i], extended)
+              end
             end
             """;
 
     /*
-     * Renews a lock. Never shortens the expiry of a key. It writes also if the lock lasts long enough, because that expiry may not
-     * have reached a replica, and WAIT waits only for the writes of its own connection.
-     * KEYS: 1 lock, 2 companion.
-     * ARGV: 1 owner token, 2 TTL in ms.
-     * Returns 1 held and renewed, 0 absent, -1 another owner.
+     * Renews one or more locks: all or none. Never shortens the expiry of a key. It writes also if a lock lasts long enough, because
+     * that expiry may not have reached a replica, and WAIT waits only for the writes of its own connection.
+     * KEYS: lock and companion of each lease.
+     * ARGV: the owner token of each lease, then the TTL in ms.
+     * Returns 1 held and renewed; for the first lock that is not held, 0 absent, -1 another owner.
      */
     public static final Script RENEW = Script.of(
                     RETENTION,
                     READ,
                     SLACK,
                     """
-            local held = read(KEYS[1], '', 'getex')
-            if held ~= ARGV[1] then
-              return held and -1 or 0
+            for i = 1, #KEYS / 2 do
+              local held = read(KEYS[2 * i - 1], '', 'getex')
+              if held ~= ARGV[i] then
+                return held and -1 or 0
+              end
             end
             """,
-                    EXTEND_COMPANION,
+                    EXTEND_COMPANIONS,
                     """
-            redis.call('pexpire', KEYS[1], string.format('%.0f', math.max(ARGV[2], redis.call('pttl', KEYS[1]))))
+            for i = 1, #KEYS, 2 do
+              local left = redis.call('pttl', KEYS[i])
+              redis.call('pexpire', KEYS[i], left > ttl and string.format('%.0f', left) or ARGV[#ARGV])
+            end
             return 1
             """)
             .withLeaseReply(reply -> reply.equals(1L));

@@ -72,7 +72,7 @@ final class ReadScripts {
             """)
             .withLeaseReply(byte[].class::isInstance);
 
-    /* Renews a member. KEYS, ARGV and the reply are those of LockScripts.RENEW. */
+    /* Renews a member. KEYS, ARGV and the reply are those of LockScripts.RENEW for one lease. */
     static final Script RENEW = Script.of(
                     LockScripts.RETENTION,
                     LockScripts.READ,
@@ -81,7 +81,7 @@ final class ReadScripts {
                     GROUP,
                     ReaderGroups.OWN_ENTRY,
                     REQUIRE_MEMBER,
-                    LockScripts.EXTEND_COMPANION,
+                    LockScripts.EXTEND_COMPANIONS,
                     """
                     local function replace(value, expiry)
                       if expiry then

@@ -85,9 +85,16 @@ public final class ScriptCalls {
                 List.of(keys.quorumSettings()), List.of(settings, Long.toString(ttl.toMillis())));
     }
 
-    public Script.Call renew(LockRequest request) {
-        return LockScripts.RENEW.on(
-                lockAndCompanion(request.name()), List.of(request.owner().value(), ttl(request), retention));
+    /** Renews one reader, or exclusive leases with the same TTL. */
+    public Script.Call renew(List<LockRequest> leases) {
+        List<String> allKeys = new ArrayList<>();
+        List<String> arguments = new ArrayList<>();
+        for (LockRequest lease : leases) {
+            allKeys.addAll(lockAndCompanion(lease.name()));
+            arguments.add(lease.owner().value());
+        }
+        arguments.addAll(List.of(ttl(leases.get(0)), retention));
+        return (leases.get(0).isRead() ? ReadScripts.RENEW : LockScripts.RENEW).on(allKeys, arguments);
     }
 
     public Script.Call release(LockRequest request, Optional<QueuePosition> position) {
@@ -105,11 +112,6 @@ public final class ScriptCalls {
         position.ifPresent(own -> arguments.addAll(List.of(own.channel(), own.pushCommand())));
         arguments.add(retention);
         return ReadScripts.ACQUIRE.onOptionalLast(allKeys(request.name()), arguments);
-    }
-
-    public Script.Call renewRead(LockRequest request) {
-        return ReadScripts.RENEW.on(
-                lockAndCompanion(request.name()), List.of(request.owner().value(), ttl(request), retention));
     }
 
     public Script.Call releaseRead(LockRequest request) {
