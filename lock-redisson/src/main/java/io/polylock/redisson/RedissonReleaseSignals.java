@@ -3,6 +3,7 @@ package io.polylock.redisson;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -38,6 +40,7 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     private final ScriptCalls calls;
     private final ScriptExecutor executor;
     private final ChannelPermission permission;
+    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-redisson-signals");
     private final AtomicBoolean warnedOfLimit = new AtomicBoolean();
 
     /** Has the number of other clients that received each release. */
@@ -76,7 +79,10 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
             channel = channels.computeIfAbsent(
                     calls.channel(name),
                     absent -> new ReleaseChannel(
-                            internals, absent, contendedReleases.get(name).orElse(0L)));
+                            internals,
+                            timer,
+                            absent,
+                            contendedReleases.get(name).orElse(0L)));
             subscriber = channel.add(listener);
         }
         boolean confirmed = false;
@@ -176,5 +182,6 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
             channels.clear();
         }
         all.forEach(ReleaseChannel::end);
+        timer.shutdown();
     }
 }

@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.redisson.api.RTopic;
@@ -53,7 +56,8 @@ final class ReleaseChannel {
     private final RTopic topic;
     private final OwnReleaseFilter ownReleases = new OwnReleaseFilter(LONGEST_DELAY);
     private final SignalDelay signalDelay;
-    private final AtomicLong lastSignal = new AtomicLong();
+    private final ScheduledExecutorService timer;
+    private final AtomicReference<Optional<Future<?>>> delayedSignal = new AtomicReference<>(Optional.empty());
     private final SignalSubscriptions subscribers = new SignalSubscriptions();
 
     // guarded by this; the last one is the current one
@@ -61,7 +65,8 @@ final class ReleaseChannel {
     private boolean ended;
 
     /** @param ahead the number of clients that waited when this one released the lock a moment ago */
-    ReleaseChannel(RedissonInternals internals, String name, long ahead) {
+    ReleaseChannel(RedissonInternals internals, ScheduledExecutorService timer, String name, long ahead) {
+        this.timer = timer;
         this.signalDelay = new SignalDelay(ahead);
         this.internals = internals;
         this.name = name;
@@ -129,14 +134,21 @@ final class ReleaseChannel {
         return clients == 1 && topic.countListeners() > LISTENERS ? 1 : Math.max(0, clients - 1);
     }
 
-    /** Replaces an earlier signal that is still delayed. */
+    /**
+     * Replaces an earlier signal that is still delayed. Each release does that in every waiting manager, and a task of Redisson's
+     * event loops would wake three threads for it.
+     */
     private void signalAfter(long millis) {
-        long number = lastSignal.incrementAndGet();
-        internals.runAfter(Duration.ofMillis(millis), () -> {
-            if (lastSignal.get() == number) {
-                subscribers.released(name);
-            }
-        });
+        try {
+            replaceDelayedSignal(
+                    Optional.of(timer.schedule(() -> subscribers.released(name), millis, TimeUnit.MILLISECONDS)));
+        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            subscribers.released(name);
+        }
+    }
+
+    private void replaceDelayedSignal(Optional<Future<?>> next) {
+        delayedSignal.getAndSet(next).ifPresent(earlier -> earlier.cancel(false));
     }
 
     void end() {
@@ -204,7 +216,7 @@ final class ReleaseChannel {
             } else if (!ownReleases.matchNext()) {
                 long delay = signalDelay.nextMillis();
                 if (delay == 0) {
-                    lastSignal.incrementAndGet();
+                    replaceDelayedSignal(Optional.empty());
                     subscribers.released(name);
                 } else {
                     signalAfter(delay);
