@@ -23,16 +23,20 @@ import java.util.function.Function;
  */
 final class AsyncAcquire {
 
+    private final EngineContext engineContext;
     private final LockClock clock;
     private final LockClock.Workers workers;
     private final AsyncLane lane;
     private final Executor futureCompleter;
     private final ManagerLifecycle managerLifecycle;
+    private final StartPhase startPhase;
     private final EventPublisher eventPublisher;
     private final Waiter waiter;
+    private final Function<Waiter, AcquireSteps> newSteps;
     private final AcquireSteps steps;
-    private final CompletableFuture<Lease> future = new CompletableFuture<>();
+    private final CompletableFuture<Lease> future;
     private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
+    private final CompletableFuture<Void> pauseOver = new CompletableFuture<>();
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /** The wait and the current run. A closing manager waits for both, because a request in flight may be granted. */
@@ -45,12 +49,35 @@ final class AsyncAcquire {
     AsyncAcquire(
             EngineContext engineContext,
             ManagerLifecycle managerLifecycle,
+            StartPhase startPhase,
             Function<Runnable, Waiter> newWaiter,
             Function<Waiter, AcquireSteps> newSteps) {
+        this(
+                engineContext,
+                managerLifecycle,
+                startPhase,
+                newWaiter,
+                newSteps,
+                new CompletableFuture<>(),
+                new CallerLoader().on(engineContext.futureCompleter()));
+    }
+
+    private AsyncAcquire(
+            EngineContext engineContext,
+            ManagerLifecycle managerLifecycle,
+            StartPhase startPhase,
+            Function<Runnable, Waiter> newWaiter,
+            Function<Waiter, AcquireSteps> newSteps,
+            CompletableFuture<Lease> future,
+            Executor futureCompleter) {
+        this.engineContext = engineContext;
+        this.startPhase = startPhase;
+        this.newSteps = newSteps;
+        this.future = future;
         this.clock = engineContext.clock();
         this.workers = engineContext.workers();
         this.lane = engineContext.asyncLane();
-        this.futureCompleter = new CallerLoader().on(engineContext.futureCompleter());
+        this.futureCompleter = futureCompleter;
         this.managerLifecycle = managerLifecycle;
         this.eventPublisher = engineContext.eventPublisher();
         this.waiter = newWaiter.apply(this::wakeUp);
@@ -74,6 +101,7 @@ final class AsyncAcquire {
             future.completeExceptionally(managerClosed);
             return;
         }
+        startPhase.callStarted();
         steps.join();
         timeout = workers.after(Duration.ofNanos(waiter.remainingNanos(clock.nanoTime())), this::timeOut);
         CompletableFuture<Lease> unused = future.whenComplete((lease, failure) -> end());
@@ -146,6 +174,7 @@ final class AsyncAcquire {
     }
 
     private void succeed(LeaseHandle lease) {
+        startPhase.callEnded();
         if (!end()) {
             releaseUnused(lease);
             return;
@@ -162,14 +191,47 @@ final class AsyncAcquire {
     }
 
     private void fail(Throwable failure) {
-        if (end()) {
+        if (startPhase.repeats(failure)) {
+            repeatLater();
+        } else if (end()) {
+            startPhase.callEnded();
             eventPublisher.callEnded(waiter.name(), failure, waiter.waitedNanos(clock.nanoTime()));
             futureCompleter.execute(() -> future.completeExceptionally(failure));
         }
     }
 
+    /** Passes the future to a new call. This one counts as running until then, so that a closing manager ends the pause. */
+    private void repeatLater() {
+        activities.incrementAndGet();
+        if (!end()) {
+            activityEnded();
+            return;
+        }
+        CompletableFuture<?> unused = pauseOver.whenComplete((value, closed) -> {
+            if (closed != null) {
+                futureCompleter.execute(() -> future.completeExceptionally(closed));
+            } else if (!future.isDone()) {
+                Function<Runnable, Waiter> newWaiter =
+                        wakeUp -> waiter.repeated(clock.nanoTime(), engineContext.answerWithin(), wakeUp);
+                new AsyncAcquire(
+                                engineContext,
+                                managerLifecycle,
+                                startPhase,
+                                newWaiter,
+                                newSteps,
+                                future,
+                                futureCompleter)
+                        .start();
+            }
+            activityEnded();
+        });
+        workers.after(StartPhase.PAUSE, () -> pauseOver.complete(null));
+    }
+
     private void failClosed() {
-        fail(ManagerLifecycle.closedException());
+        IllegalStateException closed = ManagerLifecycle.closedException();
+        fail(closed);
+        pauseOver.completeExceptionally(closed);
     }
 
     private void timeOut() {

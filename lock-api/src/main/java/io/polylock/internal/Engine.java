@@ -69,6 +69,7 @@ public final class Engine {
     private final PermitQueues permitQueues;
     private final SeveralLocks severalLocks;
     private final Candidates candidates;
+    private final StartPhase startPhase;
     private final Duration answerWithin;
 
     public Engine(LockBackend backend, ManagerOptions options) {
@@ -76,94 +77,134 @@ public final class Engine {
     }
 
     public Engine(LockBackend backend, ManagerOptions options, EngineSettings engineSettings) {
+        this(
+                backend,
+                options,
+                engineSettings,
+                StartPhase.Source.of(Objects.requireNonNull(options, "options").clock()));
+    }
+
+    Engine(LockBackend backend, ManagerOptions options, EngineSettings engineSettings, StartPhase.Source start) {
         this.backend = Objects.requireNonNull(backend, "backend");
-        this.clock = Objects.requireNonNull(options, "options").clock();
+        this.clock = options.clock();
         this.engineSettings = engineSettings;
         this.eventPublisher = EventPublisher.of(options.listeners(), clock);
         this.answerWithin = options.answerWithin();
         this.engineContext = EngineContext.of(backend, clock, engineSettings, answerWithin, eventPublisher);
         this.managerLifecycle = new ManagerLifecycle(clock);
+        this.startPhase = new StartPhase(clock, engineContext.workers(), answerWithin, start);
         this.waitQueues = new WaitQueues(clock, engineContext.leaseServices().sharedTimer(), engineSettings);
         LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues);
         this.leaseReleaser = new LeaseReleaser(engineContext, managerLifecycle, waitQueues, leaseFactory);
         this.acquireAttempt = new AcquireAttempt(engineContext, leaseFactory, leaseReleaser, options.label());
         this.queueSubscriber = new QueueSubscriber(engineContext, waitQueues);
         Slots slots = new EngineSlots(
-                engineContext.forInnerWaits(), managerLifecycle, waitQueues, acquireAttempt, queueSubscriber);
+                engineContext.forInnerWaits(),
+                managerLifecycle,
+                startPhase,
+                waitQueues,
+                acquireAttempt,
+                queueSubscriber);
         this.permitContext = new PermitContext(slots, waitQueues, clock, eventPublisher, answerWithin);
         this.permitQueues = new PermitQueues(permitContext);
         this.severalLocks = new SeveralLocks(
                 engineContext,
                 new AcquireRound(engineContext, managerLifecycle, waitQueues, acquireAttempt),
-                (name, lock, wait, before, earlier) -> acquire(name, lock, wait, Duration.ZERO, before, earlier));
+                this::acquireOneOfSeveral);
         this.candidates = new Candidates(clock, engineContext.workers(), options.closeGrace());
     }
 
     /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
         options.checkTogether(engineSettings);
+        RequestSender sender = engineContext.leaseServices().sender();
+        Recipient recipient = Recipient.startedAt(clock.nanoTime());
         // Closing the manager need not end this call, because each of its requests has a time limit.
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
+        return call(
+                name,
+                () -> {},
+                eventPublisher,
+                () -> startPhase.run(Duration.ZERO, noWait -> {
+                    SlotSearch search =
+                            new SlotSearch(permitContext, sender, name, options, recipient, answerWithin::toNanos);
+                    return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
+                }));
+    }
+
+    /** Waits for the lock on the calling thread. */
+    public LeaseHandle acquire(LockName name, LockOptions options, Duration wait) throws InterruptedException {
+        return acquire(name, options, wait, Duration.ZERO);
+    }
+
+    /** Waits on the calling thread. The first request has the full time limit, so that a short wait also gets a free lock. */
+    public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
+            throws InterruptedException {
+        return acquire(name, options, wait, answerWithin);
+    }
+
+    private LeaseHandle acquire(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
+            throws InterruptedException {
+        Checks.notNegative("a wait", wait);
+        options.checkTogether(engineSettings);
+        LockClock.Pause pause = clock.newPause();
+        Waiter.Origin origin = origin(leastFirstTimeLimit, Duration.ZERO, Duration.ZERO);
+        return call(
+                name,
+                pause::wake,
+                eventPublisher,
+                () -> startPhase.run(wait, time -> await(name, options, time, origin, pause)));
+    }
+
+    private LeaseHandle acquireOneOfSeveral(
+            LockName name, LockOptions options, Duration wait, Duration timeBefore, Duration timeOfEarlierLocks)
+            throws InterruptedException {
+        LockClock.Pause pause = clock.newPause();
+        Waiter.Origin origin = origin(Duration.ZERO, timeBefore, timeOfEarlierLocks);
+        return call(name, pause::wake, eventPublisher, () -> await(name, options, wait, origin, pause));
+    }
+
+    private Waiter.Origin origin(Duration leastFirstTimeLimit, Duration timeBefore, Duration timeOfEarlierLocks) {
+        return new Waiter.Origin(
+                Recipient.startedAt(clock.nanoTime()),
+                Optional.empty(),
+                leastFirstTimeLimit,
+                timeBefore,
+                timeOfEarlierLocks,
+                answerWithin);
+    }
+
+    private interface BlockingWork<T> {
+        T run() throws InterruptedException;
+    }
+
+    /**
+     * Runs a blocking call, for which a closing manager waits, and publishes its failure.
+     *
+     * @param timeouts receives the event about a timeout
+     */
+    private <T> T call(LockName name, Runnable onClose, EventPublisher timeouts, BlockingWork<T> work)
+            throws InterruptedException {
+        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(onClose);
         managerLifecycle.callStarted(runningCall);
         long startNanos = clock.nanoTime();
         try {
-            RequestSender sender = engineContext.leaseServices().sender();
-            SlotSearch search = new SlotSearch(
-                    permitContext, sender, name, options, Recipient.startedAt(startNanos), answerWithin::toNanos);
-            return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
-        } catch (LockBackendException e) {
-            eventPublisher.callEnded(name, e, clock.nanoTime() - startNanos);
+            return work.run();
+        } catch (LockException e) {
+            EventPublisher publisher = e instanceof LockTimeoutException ? timeouts : eventPublisher;
+            publisher.callEnded(name, e, clock.nanoTime() - startNanos);
             throw e;
         } finally {
             managerLifecycle.callEnded(runningCall);
         }
     }
 
-    /** Waits for the lock on the calling thread. */
-    public LeaseHandle acquire(LockName name, LockOptions options, Duration wait) throws InterruptedException {
-        return acquire(name, options, wait, Duration.ZERO, Duration.ZERO, Duration.ZERO);
-    }
-
-    /** Waits on the calling thread. The first request has the full time limit, so that a short wait also gets a free lock. */
-    public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
+    /** Runs the steps of a waiter on the calling thread. */
+    private LeaseHandle await(
+            LockName name, LockOptions options, Duration wait, Waiter.Origin origin, LockClock.Pause pause)
             throws InterruptedException {
-        return acquire(name, options, wait, answerWithin, Duration.ZERO, Duration.ZERO);
-    }
-
-    private LeaseHandle acquire(
-            LockName name,
-            LockOptions options,
-            Duration wait,
-            Duration leastFirstTimeLimit,
-            Duration timeBefore,
-            Duration timeOfEarlierLocks)
-            throws InterruptedException {
-        Checks.notNegative("a wait", wait);
-        options.checkTogether(engineSettings);
-        LockClock.Pause pause = clock.newPause();
-        long startNanos = clock.nanoTime();
-        var origin = new Waiter.Origin(
-                Recipient.startedAt(startNanos),
-                Optional.empty(),
-                leastFirstTimeLimit,
-                timeBefore,
-                timeOfEarlierLocks,
-                answerWithin);
-        Waiter waiter = new Waiter(slot(name, options), options, startNanos, timeOf(wait), pause::wake, origin);
-        return await(
-                waiter, newSteps(waiter, wait, engineContext.leaseServices().sender()), pause, eventPublisher);
-    }
-
-    /**
-     * Runs the steps of a waiter on the calling thread.
-     *
-     * @param pause pauses the thread; the wake-up of the waiter must end the pause
-     * @param timeouts receives the event about a timeout
-     */
-    private LeaseHandle await(Waiter waiter, AcquireSteps steps, LockClock.Pause pause, EventPublisher timeouts)
-            throws InterruptedException {
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(pause::wake);
-        managerLifecycle.callStarted(runningCall);
+        Waiter waiter = new Waiter(slot(name, options), options, clock.nanoTime(), timeOf(wait), pause::wake, origin);
+        AcquireSteps steps =
+                newSteps(waiter, wait, engineContext.leaseServices().sender());
         try {
             steps.join();
             Optional<LeaseHandle> lease = steps.runUntilPause();
@@ -172,16 +213,8 @@ public final class Engine {
                 lease = steps.runUntilPause();
             }
             return lease.get();
-        } catch (LockException e) {
-            EventPublisher publisher = e instanceof LockTimeoutException ? timeouts : eventPublisher;
-            publisher.callEnded(waiter.name(), e, waiter.waitedNanos(clock.nanoTime()));
-            throw e;
         } finally {
-            try {
-                steps.leave().ifPresent(LeaseHandle::releaseUnused);
-            } finally {
-                managerLifecycle.callEnded(runningCall);
-            }
+            steps.leave().ifPresent(LeaseHandle::releaseUnused);
         }
     }
 
@@ -222,9 +255,8 @@ public final class Engine {
         }
         Candidate.Election election = wait -> {
             LockClock.Pause pause = clock.newPause();
-            Waiter waiter = new Waiter(Slot.first(name), options, clock.nanoTime(), wait, pause::wake);
-            return await(
-                    waiter, newSteps(waiter, wait, engineContext.leaseServices().sender()), pause, EventPublisher.NONE);
+            Waiter.Origin origin = Waiter.Origin.ofCall(clock.nanoTime());
+            return call(name, pause::wake, EventPublisher.NONE, () -> await(name, options, wait, origin, pause));
         };
         return candidates.start(name, election, task).orElseThrow(ManagerLifecycle::closedException);
     }
@@ -242,6 +274,7 @@ public final class Engine {
         return new AsyncAcquire(
                 engineContext,
                 managerLifecycle,
+                startPhase,
                 wakeUp -> new Waiter(slot(name, options), options, clock.nanoTime(), timeOf(wait), wakeUp),
                 waiter -> newSteps(waiter, wait, engineContext.asyncLane().sender()));
     }
@@ -270,7 +303,7 @@ public final class Engine {
         ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
         managerLifecycle.callStarted(runningCall);
         try {
-            return severalLocks.acquire(inOrder, wait);
+            return startPhase.run(wait, time -> severalLocks.acquire(inOrder, time));
         } finally {
             managerLifecycle.callEnded(runningCall);
         }
@@ -301,7 +334,17 @@ public final class Engine {
     }
 
     public Optional<LockHolder> holder(LockName name) {
-        return inspection().inspect(name, answerWithin).map(holder -> lockHolder(name, holder));
+        try {
+            return startPhase
+                    .run(Duration.ZERO, noWait -> inspection().inspect(name, answerWithin))
+                    .map(holder -> lockHolder(name, holder));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new LockBackendException(
+                    LockBackendException.Outcome.NOT_APPLIED,
+                    "interrupted before the request for lock '" + name + "'",
+                    e);
+        }
     }
 
     public Optional<LockHolder> revoke(LockName name) {

@@ -20,6 +20,7 @@ import java.time.Duration;
 record EngineSlots(
         EngineContext innerContext,
         ManagerLifecycle managerLifecycle,
+        StartPhase startPhase,
         WaitQueues waitQueues,
         AcquireAttempt acquireAttempt,
         QueueSubscriber queueSubscriber)
@@ -54,6 +55,7 @@ record EngineSlots(
         AsyncAcquire acquire = new AsyncAcquire(
                 innerContext,
                 managerLifecycle,
+                startPhase,
                 wakeUp -> new Waiter(slot, options, innerContext.clock().nanoTime(), UNTIL_CANCELLED, wakeUp, origin),
                 waiter -> new AcquireLoop(
                         innerContext,

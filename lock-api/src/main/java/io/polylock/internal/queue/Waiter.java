@@ -91,6 +91,11 @@ public final class Waiter {
         this.wakeUp = wakeUp;
     }
 
+    /** The waiter for a repetition of the call. */
+    public Waiter repeated(long nowNanos, Duration wait, Runnable newWakeUp) {
+        return new Waiter(slot, options, nowNanos, wait, newWakeUp, origin);
+    }
+
     public Slot slot() {
         return slot;
     }

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.concurrent.SystemClock;
+import io.polylock.spi.LockClock;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets the first call of a manager start again if the JVM, and not the store, has used its time. That call loads the classes of the
+ * store's client, which takes many time limits on a small share of a processor. Each repetition is a call like any other: its requests have
+ * new owner tokens and their own validity, and those without an answer are undone. Thread-safe.
+ *
+ * <p>A timer divides the time into intervals. The JVM has used an interval if it loaded classes, or if the timer was late, because a CPU
+ * quota stops all threads. Neither happens in a process that only waits for a store.
+ */
+final class StartPhase {
+
+    static final Duration LONGEST = Duration.ofMinutes(2);
+
+    /** The time before a repetition. Without it, the repetitions for a store that refuses connections would use up the quota. */
+    static final Duration PAUSE = Duration.ofMillis(200);
+
+    private static final Duration TICK = Duration.ofMillis(20);
+
+    /** Most first calls end earlier, and need not load the classes of the counter. */
+    private static final long COUNT_CLASSES_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** The used time counts as far as it exceeds this part of all time. */
+    private static final int TOLERATED_PART = 5;
+
+    /** A single interval may be a pause of the JVM. */
+    private static final int LEAST_USED_INTERVALS = 2;
+
+    private static final long LEAST_USED_NANOS = Duration.ofMillis(250).toNanos();
+
+    /** An idle JVM needs 2 s from this amount to the least one. */
+    private static final long MOST_USED_NANOS = Duration.ofMillis(650).toNanos();
+
+    /**
+     * What the phase depends on besides the clock.
+     *
+     * @param longest zero if no call is repeated
+     * @param loadedClasses the number of classes that the JVM has loaded, or 0 if that is unknown
+     */
+    record Source(Duration longest, LongSupplier loadedClasses) {
+
+        /** Only the time of the system clock passes while the JVM works. */
+        static Source of(LockClock clock) {
+            return new Source(clock instanceof SystemClock ? LONGEST : Duration.ZERO, Source::classesOfJvm);
+        }
+
+        private static long classesOfJvm() {
+            try {
+                return ManagementFactory.getClassLoadingMXBean().getTotalLoadedClassCount();
+            } catch (RuntimeException | LinkageError noModule) {
+                return 0;
+            }
+        }
+    }
+
+    /** A blocking call. */
+    interface Call<T> {
+        T run(Duration wait) throws InterruptedException;
+    }
+
+    private final LockClock clock;
+    private final LockClock.Workers workers;
+    private final Duration answerWithin;
+    private final LongSupplier loadedClasses;
+    private volatile boolean begun;
+    private volatile boolean over;
+
+    // guarded by this; the end and the last measurement count from the start
+    private long startNanos;
+    private long endNanos;
+    private long measuredNanos;
+    private long usedNanos;
+    private int usedIntervals;
+    private long classes = Long.MAX_VALUE;
+
+    StartPhase(LockClock clock, LockClock.Workers workers, Duration answerWithin, Source source) {
+        this.clock = clock;
+        this.workers = workers;
+        this.answerWithin = answerWithin;
+        this.loadedClasses = source.loadedClasses();
+        this.endNanos = source.longest().toNanos();
+        this.over = source.longest().isZero();
+    }
+
+    /** Runs a call and its repetitions, which wait for one time limit unless the call does not wait. */
+    <T> T run(Duration wait, Call<T> call) throws InterruptedException {
+        callStarted();
+        try {
+            for (Duration next = wait; ; next = wait.isZero() ? wait : answerWithin) {
+                try {
+                    return call.run(next);
+                } catch (LockBackendException e) {
+                    if (!repeats(e)) {
+                        throw e;
+                    }
+                }
+                clock.newPause().await(PAUSE);
+            }
+        } finally {
+            callEnded();
+        }
+    }
+
+    void callStarted() {
+        if (!over && !begun) {
+            begin();
+        }
+    }
+
+    private synchronized void begin() {
+        if (!begun) {
+            begun = true;
+            startNanos = clock.nanoTime();
+            workers.after(TICK, this::tick);
+        }
+    }
+
+    /** Calls that have run beside the first one may still fail for the same reason, so they get one more time limit. */
+    void callEnded() {
+        if (over) {
+            return;
+        }
+        synchronized (this) {
+            over = !isJvmBusy();
+            endNanos = Math.min(endNanos, measuredNanos + answerWithin.toNanos());
+        }
+    }
+
+    boolean repeats(Throwable failure) {
+        return !over
+                && failure instanceof LockBackendException known
+                && known.outcome() != Outcome.REFUSED
+                && isJvmBusy();
+    }
+
+    /** Measures first, because a thread that was stopped may continue before the timer. */
+    private synchronized boolean isJvmBusy() {
+        measure();
+        return !over && usedIntervals >= LEAST_USED_INTERVALS && usedNanos >= LEAST_USED_NANOS;
+    }
+
+    private synchronized void tick() {
+        if (!over) {
+            measure();
+            workers.after(TICK, this::tick);
+        }
+    }
+
+    private void measure() {
+        long interval = clock.nanoTime() - startNanos - measuredNanos;
+        long classesBefore = classes;
+        if (measuredNanos + interval >= COUNT_CLASSES_AFTER_NANOS) {
+            classes = loadedClasses.getAsLong();
+        }
+        measuredNanos = clock.nanoTime() - startNanos; // The first count is slow, and belongs to no interval.
+        if (measuredNanos >= endNanos) {
+            over = true;
+        }
+        // A delay below one tick does not count, because the timers of some systems are that coarse.
+        if (classes > classesBefore || interval >= 2 * TICK.toNanos()) {
+            usedIntervals++;
+            usedNanos += interval;
+        }
+        usedNanos = Math.max(0, Math.min(usedNanos - interval / TOLERATED_PART, MOST_USED_NANOS));
+        usedIntervals = usedNanos == 0 ? 0 : usedIntervals;
+    }
+}
