@@ -13,6 +13,7 @@ import io.polylock.LockTimeoutException;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -142,7 +143,7 @@ class TimeoutCauseTest {
         for (int i = 1; kind == LeaseKind.PERMIT && i < LeaseKind.PERMITS; i++) {
             fixture.acquire(lock);
         }
-        loseAGrantAndItsUndo(lock.withMode(LockMode.WRITE));
+        loseAGrantAndItsUndo(fixture, lock.withMode(LockMode.WRITE));
 
         assertThat(failureOf(call, lock, wait))
                 .hasMessageContaining("may be held by an earlier request of this lock manager")
@@ -176,7 +177,7 @@ class TimeoutCauseTest {
     @Test
     void aHolderThatIsKnownToBeAnotherOneIsATimeout() {
         fixture.acquireByOtherClient(MINUTE);
-        loseAGrantAndItsUndo(fixture.lock);
+        loseAGrantAndItsUndo(fixture, fixture.lock);
 
         assertThat(failureOf(CallKind.BLOCKING, fixture.lock, WAIT))
                 .isInstanceOf(LockTimeoutException.class)
@@ -186,11 +187,30 @@ class TimeoutCauseTest {
     @Test
     void aTakenLockIsNoFailureAfterTheUndoWasAnswered() throws Exception {
         fixture.acquireByOtherClient(MINUTE);
-        loseAGrantAndItsUndo(fixture.lock);
+        loseAGrantAndItsUndo(fixture, fixture.lock);
         fixture.backend.onRelease(Supplier::get);
         fixture.clock.advance(Duration.ofMillis(50));
 
         assertThat(fixture.lock.tryAcquire()).isEmpty();
+    }
+
+    @Test
+    void aQueueStopsBlamingTheOwnRequestSoonAfterItsUndoWasAnswered() {
+        try (EngineFixture plain = EngineFixture.withoutFeature(Inspection.class)) {
+            plain.acquireByOtherClient(MINUTE);
+            loseAGrantAndItsUndo(plain, plain.lock);
+            plain.clock.advance(Duration.ofMillis(10));
+            var unusedFirst = plain.lock.acquireAsync(MINUTE);
+            plain.clock.advance(Duration.ofMillis(10));
+            plain.backend.onRelease(Supplier::get);
+            CompletableFuture<Lease> waiting = plain.lock.acquireAsync(WAIT.multipliedBy(2));
+            plain.clock.advance(WAIT.multipliedBy(2));
+
+            assertThat(waiting)
+                    .failsWithin(Duration.ZERO)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(LockTimeoutException.class);
+        }
     }
 
     @Test
@@ -225,7 +245,7 @@ class TimeoutCauseTest {
         assertThat(failureOf(CallKind.BLOCKING, fixture.lock, WAIT)).isInstanceOf(LockBackendException.class);
     }
 
-    private void loseAGrantAndItsUndo(DistributedLock lock) {
+    private static void loseAGrantAndItsUndo(EngineFixture fixture, DistributedLock lock) {
         fixture.backend.onAcquire(step -> {
             var unused = step.get();
             throw ScriptedBackend.noAnswer();

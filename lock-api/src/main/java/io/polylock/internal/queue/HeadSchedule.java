@@ -149,7 +149,8 @@ final class HeadSchedule {
         return roundTripNanos;
     }
 
-    void contended(Optional<Duration> holderTtl, long now) {
+    void contended(AttemptResult.Contended answer, long now) {
+        Optional<Duration> holderTtl = answer.freeIn();
         roundTripNanos = now - requestStart;
         awaitsOtherManager = false;
         heldByOtherManager = true;
@@ -158,7 +159,10 @@ final class HeadSchedule {
         handoverSeries = HandoverSeries.NONE;
         subscribeIfNeeded();
         holderTtl.ifPresent(ttl -> pollInterval.holderSeen(ttl, requestStart, now));
-        long pause = withJitter(hasSignals() ? polling.safety() : pollInterval.next());
+        // No signal tells that an own request does not hold the lock, and until the next answer each timeout would
+        // blame it.
+        boolean awaitsSignal = hasSignals() && answer.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
+        long pause = withJitter(awaitsSignal ? polling.safety() : pollInterval.next());
         long ttl = pollInterval.nanosUntilExpiry(holderTtl);
         if (ttl < pause) {
             requestAt(now + Math.min(pause, ttl + AFTER_TTL_NANOS), WokenBy.HOLDER_EXPIRY);

@@ -250,7 +250,7 @@ final class WaitQueue {
 
     private void schedule(AttemptResult result, long now) {
         if (result instanceof AttemptResult.Contended contended) {
-            headSchedule.contended(contended.freeIn(), now);
+            headSchedule.contended(contended, now);
         } else {
             headSchedule.failed(now);
         }
