@@ -15,7 +15,6 @@ import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.Futures;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -207,12 +206,8 @@ public final class SlotSearch {
 
     private PendingAttempt probe(List<Slot> slots) {
         slots.forEach(slot -> probed.set(slot.permit()));
-        OwnerToken newOwner = OwnerToken.random();
-        List<LockRequest> requests = slots.stream()
-                .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), timeLimit))
-                .toList();
-        BatchRenewal batchRenewal = sender.store().batchRenewal(options.mode()).orElseThrow();
-        CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> batchRenewal.probeAll(requests));
+        long endNanos = sentNanos + timeLimit.toNanos();
+        CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> sendProbe(slots, endNanos));
         return new PendingAttempt(answer, () -> {
             try {
                 skipOwned(slots, Futures.resultOf(answer));
@@ -221,6 +216,21 @@ public final class SlotSearch {
                 return new AttemptResult.Failed(probeFailure(e));
             }
         });
+    }
+
+    /** The wait for a request thread counts towards the time limit. */
+    private List<RenewResult> sendProbe(List<Slot> slots, long endNanos) {
+        Duration rest = Duration.ofNanos(endNanos - context.clock().nanoTime());
+        if (rest.isNegative() || rest.isZero()) {
+            throw new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    "lock '" + name + "': the store did not answer the requests before this one in time");
+        }
+        OwnerToken newOwner = OwnerToken.random();
+        List<LockRequest> requests = slots.stream()
+                .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), rest))
+                .toList();
+        return sender.store().batchRenewal(options.mode()).orElseThrow().probeAll(requests);
     }
 
     private void skipOwned(List<Slot> slots, List<RenewResult> results) {
