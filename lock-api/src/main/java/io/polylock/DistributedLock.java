@@ -136,7 +136,7 @@ public final class DistributedLock {
 
     /**
      * Acquires the lock, and waits until it is free if necessary. If this method throws, the caller holds no lease.
-     * While the JVM loads classes or is throttled, the first call of a manager can take up to two minutes longer.
+     * While the JVM loads classes or is throttled, the first call on a backend can take up to two minutes longer.
      *
      * @param wait the longest time to wait: not negative; zero means one attempt
      * @return the lease

@@ -81,11 +81,13 @@ public final class Engine {
                 backend,
                 options,
                 engineSettings,
-                StartPhase.Source.of(Objects.requireNonNull(options, "options").clock()));
+                StartPhase.Source.of(
+                        Objects.requireNonNull(options, "options").clock(),
+                        Objects.requireNonNull(backend, "backend")));
     }
 
     Engine(LockBackend backend, ManagerOptions options, EngineSettings engineSettings, StartPhase.Source start) {
-        this.backend = Objects.requireNonNull(backend, "backend");
+        this.backend = backend;
         this.clock = options.clock();
         this.engineSettings = engineSettings;
         this.eventPublisher = EventPublisher.of(options.listeners(), clock);

@@ -4,9 +4,13 @@ package io.polylock.internal;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.concurrent.SystemClock;
+import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
@@ -45,12 +49,17 @@ final class StartPhase {
      *
      * @param longest zero if no call is repeated
      * @param loadedClasses the number of classes that the JVM has loaded, or 0 if that is unknown
+     * @param warm set once a call of any manager has ended on this kind of backend, which has then loaded its classes
      */
-    record Source(Duration longest, LongSupplier loadedClasses) {
+    record Source(Duration longest, LongSupplier loadedClasses, AtomicBoolean warm) {
+
+        private static final Map<String, AtomicBoolean> WARM_BACKENDS = new ConcurrentHashMap<>();
 
         /** Only the time of the system clock passes while the JVM works. */
-        static Source of(LockClock clock) {
-            return new Source(clock instanceof SystemClock ? LONGEST : Duration.ZERO, Source::classesOfJvm);
+        static Source of(LockClock clock, LockBackend backend) {
+            AtomicBoolean warm =
+                    WARM_BACKENDS.computeIfAbsent(backend.getClass().getName(), name -> new AtomicBoolean());
+            return new Source(clock instanceof SystemClock ? LONGEST : Duration.ZERO, Source::classesOfJvm, warm);
         }
 
         private static long classesOfJvm() {
@@ -71,6 +80,7 @@ final class StartPhase {
     private final LockClock.Workers workers;
     private final Duration answerWithin;
     private final LongSupplier loadedClasses;
+    private final AtomicBoolean warm;
     private volatile boolean begun;
     private volatile boolean over;
 
@@ -87,6 +97,7 @@ final class StartPhase {
         this.workers = workers;
         this.answerWithin = answerWithin;
         this.loadedClasses = source.loadedClasses();
+        this.warm = source.warm();
         this.endNanos = source.longest().toNanos();
         this.over = source.longest().isZero();
     }
@@ -117,7 +128,9 @@ final class StartPhase {
     }
 
     private synchronized void begin() {
-        if (!begun) {
+        if (!begun && warm.get()) {
+            over = true;
+        } else if (!begun) {
             begun = true;
             startNanos = clock.nanoTime();
             workers.after(TICK, this::tick);
@@ -129,6 +142,7 @@ final class StartPhase {
         if (over) {
             return;
         }
+        warm.set(true);
         synchronized (this) {
             over = !isJvmBusy();
             endNanos = Math.min(endNanos, measuredNanos + answerWithin.toNanos());

@@ -25,6 +25,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +46,7 @@ class StartPhaseTest {
     private final AtomicInteger stalls = new AtomicInteger(Integer.MAX_VALUE);
     private volatile Duration stall = Duration.ofMillis(80);
     private volatile Duration loadingTime = Duration.ZERO;
+    private final AtomicBoolean warm = new AtomicBoolean();
     private final LockManager manager = newManager();
 
     enum First {
@@ -145,10 +147,12 @@ class StartPhaseTest {
 
     @Test
     void theSystemClockHasAStartPhaseThatSeesTheClassesOfTheJvm() {
-        StartPhase.Source source = StartPhase.Source.of(LockClock.system());
+        StartPhase.Source source = StartPhase.Source.of(LockClock.system(), backend);
 
         assertThat(source.longest()).isEqualTo(StartPhase.LONGEST);
         assertThat(source.loadedClasses().getAsLong()).isPositive();
+        assertThat(source.warm())
+                .isSameAs(StartPhase.Source.of(LockClock.system(), backend).warm());
     }
 
     @Test
@@ -188,6 +192,15 @@ class StartPhaseTest {
         failAfterTimeLimit(1);
 
         assertFails(call);
+    }
+
+    @Test
+    void aCallIsNotRepeatedAfterAnotherManagerHasLoadedTheClasses() throws Exception {
+        LockManager other = newManager();
+        var unused = clock.join(First.TRY.start.apply(clock, other), LONG).release();
+        failAfterTimeLimit(1);
+
+        assertFails(First.TRY);
     }
 
     @Test
@@ -263,6 +276,6 @@ class StartPhaseTest {
                 options,
                 EngineSettings.DEFAULTS,
                 new StartPhase.Source(
-                        StartPhase.LONGEST, () -> Math.min(clock.nanoTime() - start, loadingTime.toNanos()))));
+                        StartPhase.LONGEST, () -> Math.min(clock.nanoTime() - start, loadingTime.toNanos()), warm)));
     }
 }
