@@ -53,6 +53,17 @@ class SharedRenewalsIT {
     }
 
     @Test
+    void aProbeSendsNoSharedScriptFirst() {
+        backend.renew(hold("taken"));
+        server.ask("CONFIG", "RESETSTAT");
+
+        assertThat(backend.feature(BatchRenewal.class).orElseThrow().probeAll(List.of(fresh("taken"), fresh("free"))))
+                .containsExactly(
+                        new RenewResult.Answered(Ownership.OTHER_OWNER), new RenewResult.Answered(Ownership.ABSENT));
+        assertThat(scripts()).isEqualTo(2);
+    }
+
+    @Test
     void aLostLeaseFailsNoOther() {
         List<LockRequest> leases = List.of(hold("a"), hold("list"), hold("absent"), fresh("a"), hold("b"));
         server.ask("DEL", "lock:list", "lock:absent");

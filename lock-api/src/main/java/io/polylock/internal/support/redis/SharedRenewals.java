@@ -40,10 +40,7 @@ public record SharedRenewals(
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
-        Deadline deadline = Deadline.in(requests.stream()
-                .map(LockRequest::answerWithin)
-                .min(Comparator.naturalOrder())
-                .orElse(Duration.ZERO));
+        Deadline deadline = deadlineOf(requests);
         RenewResult[] results = new RenewResult[requests.size()];
         List<List<Integer>> unsent = divide(requests);
         do {
@@ -68,6 +65,19 @@ public record SharedRenewals(
             unsent = alone;
         } while (!unsent.isEmpty());
         return List.of(results);
+    }
+
+    /** A shared script would end at its first lock. */
+    @Override
+    public List<RenewResult> probeAll(List<LockRequest> requests) {
+        return scripts.apply(requests.stream().map(List::of).toList(), deadlineOf(requests));
+    }
+
+    private static Deadline deadlineOf(List<LockRequest> requests) {
+        return Deadline.in(requests.stream()
+                .map(LockRequest::answerWithin)
+                .min(Comparator.naturalOrder())
+                .orElse(Duration.ZERO));
     }
 
     /** The positions of the leases of each script. */
