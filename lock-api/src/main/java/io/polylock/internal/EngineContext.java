@@ -65,7 +65,7 @@ public record EngineContext(
                 requestThreads,
                 () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, sharedTimer)));
         RequestSender sender = new RequestSender(store, Optional.of(requestPools));
-        WarningLog warnings = new WarningLog("the store", workers);
+        WarningLog warnings = new WarningLog("the store", clock, workers);
         UndoQueue undoQueue =
                 new UndoQueue(sender, stepPool, clock, workers, engineSettings, answerWithin, eventPublisher, warnings);
         // The undos must have room for all requests in flight if the connection breaks.

@@ -70,15 +70,15 @@ class OutageLogTest {
     }
 
     @Test
-    void aStoreThatFailsAgainAndAgainRecoversOnce() {
+    void aStoreThatFailsAgainAndAgainHasNoRecoveryForEachFailure() {
         for (int i = 0; i < leases.size(); i++) {
             fixture.store.setNetwork(i % 2 == 0 ? Network.REFUSES : Network.UP);
             leases.get(i).close();
         }
-        assertThat(log.messages()).hasSize(1);
+        assertThat(log.messages()).hasSize(2).endsWith(RECOVERY);
 
         fixture.clock.advance(INTERVAL.multipliedBy(2));
-        assertThat(log.messages()).hasSize(3).endsWith(RECOVERY);
+        assertThat(log.messages()).hasSize(4).endsWith(RECOVERY);
     }
 
     @Test

@@ -19,11 +19,13 @@ import java.util.function.Consumer;
 final class QuorumEvents {
 
     private final RedlockListener listener;
+    private final LockClock clock;
     private final LockClock.Workers workers;
     private final Executor executor;
     private final Map<String, WarningLog> outages = new ConcurrentHashMap<>();
 
-    QuorumEvents(RedlockListener listener, LockClock.Workers workers) {
+    QuorumEvents(RedlockListener listener, LockClock clock, LockClock.Workers workers) {
+        this.clock = clock;
         this.listener = listener;
         this.workers = workers;
         this.executor = workers.lane("events", 1);
@@ -39,7 +41,7 @@ final class QuorumEvents {
     }
 
     private WarningLog outagesOf(String node) {
-        return outages.computeIfAbsent(node, absent -> new WarningLog(node, workers));
+        return outages.computeIfAbsent(node, absent -> new WarningLog(node, clock, workers));
     }
 
     void refuses(String node, String why) {

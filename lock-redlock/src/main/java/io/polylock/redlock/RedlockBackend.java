@@ -57,7 +57,7 @@ public final class RedlockBackend implements LockBackend {
 
     private RedlockBackend(List<LockBackend> backends, RedlockOptions options, LockClock clock) {
         LockClock.Workers workers = clock.newWorkers("polylock-redlock");
-        this.events = new QuorumEvents(options.listener(), workers);
+        this.events = new QuorumEvents(options.listener(), clock, workers);
         this.settings = new SettingsComparison(backends.size(), options, clock, events);
         QuorumNode.Shared shared = new QuorumNode.Shared(
                 options, clock, workers, events, new ClockSkewMonitor(clock, events), settings, this::nodeIsBack);

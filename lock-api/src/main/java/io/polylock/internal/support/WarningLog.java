@@ -14,7 +14,7 @@ import java.util.Map;
  * <ol>
  *   <li>The first warning of a kind is logged at once. Further ones have the level DEBUG.
  *   <li>Every 10 s, a summary has the number of these and the last of them. After 10 s without one, the kind begins anew.
- *   <li>The recovery is logged when no kind is left, and the store has answered since its last failure.
+ *   <li>The recovery is logged when the store has answered since its last failure, and no kind is being summarized.
  * </ol>
  */
 public final class WarningLog {
@@ -22,8 +22,10 @@ public final class WarningLog {
     private static final Duration INTERVAL = Duration.ofSeconds(10);
 
     private final String store;
+    private final LockClock clock;
     private final LockClock.Workers workers;
-    private final Map<Object, Repeats> kinds = new HashMap<>();
+    private final Map<Object, Long> firstNanos = new HashMap<>();
+    private final Map<Object, Repeats> repeated = new HashMap<>();
     private volatile Health health = Health.GOOD;
 
     private enum Health {
@@ -37,7 +39,8 @@ public final class WarningLog {
     }
 
     /** @param store the subject of the line about the recovery */
-    public WarningLog(String store, LockClock.Workers workers) {
+    public WarningLog(String store, LockClock clock, LockClock.Workers workers) {
+        this.clock = clock;
         this.store = store;
         this.workers = workers;
     }
@@ -71,38 +74,44 @@ public final class WarningLog {
     public void flush() {
         List<Object> open;
         synchronized (this) {
-            open = List.copyOf(kinds.keySet());
+            open = List.copyOf(repeated.keySet());
         }
         open.forEach(this::summarize);
     }
 
+    /** A single warning needs no timer. */
     private synchronized boolean isFirst(Object kind, String message) {
-        Repeats earlier = kinds.get(kind);
+        long now = clock.nanoTime();
+        long untilSummary = firstNanos.getOrDefault(kind, now - INTERVAL.toNanos()) + INTERVAL.toNanos() - now;
+        if (!repeated.containsKey(kind) && untilSummary > 0) {
+            summarizeAfter(Duration.ofNanos(untilSummary), kind);
+        }
+        Repeats earlier = repeated.get(kind);
         if (earlier == null) {
-            startInterval(kind);
+            firstNanos.put(kind, now);
             return true;
         }
-        kinds.put(kind, new Repeats(earlier.count + 1, message));
+        repeated.put(kind, new Repeats(earlier.count + 1, message));
         return false;
     }
 
-    private synchronized void startInterval(Object kind) {
+    private synchronized void summarizeAfter(Duration delay, Object kind) {
         try {
-            workers.after(INTERVAL, () -> summarize(kind));
-            kinds.put(kind, Repeats.NONE);
+            workers.after(delay, () -> summarize(kind));
+            repeated.put(kind, Repeats.NONE);
         } catch (RuntimeException | OutOfMemoryError noThread) {
-            kinds.remove(kind); // without a timer no summary follows, so the next warning is logged at once
+            repeated.remove(kind); // Without a timer no summary follows, so each warning is logged.
         }
     }
 
     private void summarize(Object kind) {
         Repeats repeats;
         synchronized (this) {
-            repeats = kinds.getOrDefault(kind, Repeats.NONE);
+            repeats = repeated.getOrDefault(kind, Repeats.NONE);
             if (repeats.count == 0) {
-                kinds.remove(kind);
+                repeated.remove(kind);
             } else {
-                startInterval(kind);
+                summarizeAfter(INTERVAL, kind);
             }
         }
         if (repeats.count == 0) {
@@ -115,7 +124,7 @@ public final class WarningLog {
 
     private void logRecovery() {
         synchronized (this) {
-            if (health != Health.RECOVERING || !kinds.isEmpty()) {
+            if (health != Health.RECOVERING || !repeated.isEmpty()) {
                 return;
             }
             health = Health.GOOD;
