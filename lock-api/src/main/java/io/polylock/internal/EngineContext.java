@@ -65,7 +65,8 @@ public record EngineContext(
                 requestThreads,
                 () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, sharedTimer)));
         RequestSender sender = new RequestSender(store, Optional.of(requestPools));
-        WarningLog warnings = new WarningLog("the store", clock, workers);
+        Executor callbackPool = ReliableExecutor.of(workers, "callback", threads.callbacks(), sharedTimer);
+        WarningLog warnings = new WarningLog("the store", clock, workers, callbackPool);
         UndoQueue undoQueue =
                 new UndoQueue(sender, stepPool, clock, workers, engineSettings, answerWithin, eventPublisher, warnings);
         // The undos must have room for all requests in flight if the connection breaks.
@@ -82,7 +83,7 @@ public record EngineContext(
         LeaseServices leaseServices = new LeaseServices(
                 clock,
                 sharedTimer,
-                ReliableExecutor.of(workers, "callback", threads.callbacks(), sharedTimer),
+                callbackPool,
                 futureCompleter,
                 eventPublisher,
                 warnings,

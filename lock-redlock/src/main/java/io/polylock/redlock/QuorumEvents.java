@@ -41,7 +41,7 @@ final class QuorumEvents {
     }
 
     private WarningLog outagesOf(String node) {
-        return outages.computeIfAbsent(node, absent -> new WarningLog(node, clock, workers));
+        return outages.computeIfAbsent(node, absent -> new WarningLog(node, clock, workers, executor));
     }
 
     void refuses(String node, String why) {

@@ -229,8 +229,6 @@ abstract class RenewRules extends RuleGroup {
         expected.put(environment().request(successor.name().value(), SHORT), OTHER_OWNER);
         expected.put(last, HELD);
 
-        assertIterableEquals(
-                expected.values(), renewAll(batch, List.copyOf(expected.keySet())), "the results of a batch");
         List<LockRequest> strangers = Stream.of(successor, expired, last)
                 .map(lease -> environment().request(lease.name().value(), SHORT))
                 .toList();
@@ -238,6 +236,8 @@ abstract class RenewRules extends RuleGroup {
                 List.of(OTHER_OWNER, ABSENT, OTHER_OWNER),
                 assertDoesNotThrow(() -> batch.probeAll(strangers)),
                 "the results of a probe");
+        assertIterableEquals(
+                expected.values(), renewAll(batch, List.copyOf(expected.keySet())), "the results of a batch");
 
         assertTrue(environment().isFree(backend, expired.name().value()), "a batch restored a lock that had expired");
         time().elapse(SHORT.multipliedBy(2));

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 
 /**
  * Logs the warnings that an outage repeats for many locks. Thread-safe; the logger is called outside the monitor.
@@ -24,6 +25,7 @@ public final class WarningLog {
     private final String store;
     private final LockClock clock;
     private final LockClock.Workers workers;
+    private final Executor summaries;
     private final Map<Object, Long> firstNanos = new HashMap<>();
     private final Map<Object, Repeats> repeated = new HashMap<>();
     private volatile Health health = Health.GOOD;
@@ -38,8 +40,14 @@ public final class WarningLog {
         static final Repeats NONE = new Repeats(0, "");
     }
 
-    /** @param store the subject of the line about the recovery */
-    public WarningLog(String store, LockClock clock, LockClock.Workers workers) {
+    /**
+     * Starts no timer yet.
+     *
+     * @param store the subject of the line about the recovery
+     * @param summaries logs the summaries, because a logger that blocks must not stop the timer
+     */
+    public WarningLog(String store, LockClock clock, LockClock.Workers workers, Executor summaries) {
+        this.summaries = summaries;
         this.clock = clock;
         this.store = store;
         this.workers = workers;
@@ -97,7 +105,7 @@ public final class WarningLog {
 
     private synchronized void summarizeAfter(Duration delay, Object kind) {
         try {
-            workers.after(delay, () -> summarize(kind));
+            workers.after(delay, () -> summaries.execute(() -> summarize(kind)));
             repeated.put(kind, Repeats.NONE);
         } catch (RuntimeException | OutOfMemoryError noThread) {
             repeated.remove(kind); // Without a timer no summary follows, so each warning is logged.

@@ -55,8 +55,8 @@ final class LockWait {
             if (e.outcome() == Outcome.REFUSED || rest.isNegative()) {
                 throw e;
             }
-            storeMessages.print("waits for the store: " + e.getMessage());
-            return await(rest);
+            storeMessages.print("waits for the store, and then for the lock: " + e.getMessage());
+            return awaitSilently(rest);
         }
         return lease.isPresent() || wait.isZero() ? lease : await(wait);
     }
@@ -72,11 +72,17 @@ final class LockWait {
                 .completeOnTimeout(null, SILENT_SECONDS, TimeUnit.SECONDS)
                 .thenRunAsync(this::reportWait);
         try {
+            return awaitSilently(wait);
+        } finally {
+            notice.cancel(false);
+        }
+    }
+
+    private Optional<Lease> awaitSilently(Duration wait) throws InterruptedException {
+        try {
             return Optional.of(lock.acquire(wait));
         } catch (LockTimeoutException held) {
             return Optional.empty();
-        } finally {
-            notice.cancel(false);
         }
     }
 

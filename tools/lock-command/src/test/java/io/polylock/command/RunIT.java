@@ -114,7 +114,7 @@ class RunIT {
         try (RedisServer late = RedisServer.start()) {
             late.kill();
             Running running = polylock.start("run", "-u", late.url(), "-E", "0", "-w", "5m", "late", "echo", "ran")
-                    .awaitErr("waits for the store: ");
+                    .awaitErr("waits for the store, and then for the lock: ");
             late.restart();
 
             assertThat(running.result().code()).isZero();
