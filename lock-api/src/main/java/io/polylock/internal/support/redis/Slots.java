@@ -24,7 +24,15 @@ public final class Slots {
         if (hashed.indexOf('}') >= 0) {
             return mark + '{' + tag(ofHashed(hashed)) + '}' + key;
         }
-        return mark + '{' + hashed + '}' + (hashed.equals(key) ? "" : key);
+        // Each request builds several such keys, and a builder that has to grow would allocate three times as much.
+        String rest = hashed.equals(key) ? "" : key;
+        return new StringBuilder(mark.length() + hashed.length() + rest.length() + 2)
+                .append(mark)
+                .append('{')
+                .append(hashed)
+                .append('}')
+                .append(rest)
+                .toString();
     }
 
     /** A short text without braces whose hash is a slot. */

@@ -36,7 +36,7 @@ public final class RedisKeys {
     }
 
     public String lock(LockName name) {
-        return prefix + name.value();
+        return prefix.concat(name.value());
     }
 
     /** The key for the id of the server's data. The same for all prefixes, because they lose their data together. */
