@@ -2,6 +2,7 @@
 package io.polylock.internal;
 
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
 import io.polylock.internal.concurrent.CallerLoader;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
@@ -37,6 +38,7 @@ final class AsyncAcquire {
     private final CompletableFuture<Lease> future;
     private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
     private final CompletableFuture<Void> pauseOver = new CompletableFuture<>();
+    private final Optional<LockBackendException> earlierFailure;
     private final AtomicBoolean ended = new AtomicBoolean();
 
     /** The wait and the current run. A closing manager waits for both, because a request in flight may be granted. */
@@ -59,7 +61,8 @@ final class AsyncAcquire {
                 newWaiter,
                 newSteps,
                 new CompletableFuture<>(),
-                new CallerLoader().on(engineContext.futureCompleter()));
+                new CallerLoader().on(engineContext.futureCompleter()),
+                Optional.empty());
     }
 
     private AsyncAcquire(
@@ -69,7 +72,9 @@ final class AsyncAcquire {
             Function<Runnable, Waiter> newWaiter,
             Function<Waiter, AcquireSteps> newSteps,
             CompletableFuture<Lease> future,
-            Executor futureCompleter) {
+            Executor futureCompleter,
+            Optional<LockBackendException> earlierFailure) {
+        this.earlierFailure = earlierFailure;
         this.engineContext = engineContext;
         this.startPhase = startPhase;
         this.newSteps = newSteps;
@@ -104,7 +109,10 @@ final class AsyncAcquire {
         startPhase.callStarted();
         steps.join();
         timeout = workers.after(Duration.ofNanos(waiter.remainingNanos(clock.nanoTime())), this::timeOut);
-        CompletableFuture<Lease> unused = future.whenComplete((lease, failure) -> end());
+        CompletableFuture<Lease> unused = future.whenComplete((lease, failure) -> {
+            end();
+            startPhase.callEnded();
+        });
         wakeUp();
         cancelTimersIfEnded();
     }
@@ -174,7 +182,6 @@ final class AsyncAcquire {
     }
 
     private void succeed(LeaseHandle lease) {
-        startPhase.callEnded();
         if (!end()) {
             releaseUnused(lease);
             return;
@@ -190,18 +197,20 @@ final class AsyncAcquire {
         CompletableFuture<?> unused = lease.startReleaseOfUnused();
     }
 
-    private void fail(Throwable failure) {
-        if (startPhase.repeats(failure)) {
-            repeatLater();
+    private void fail(Throwable last) {
+        Throwable failure =
+                last instanceof LockBackendException known ? StartPhase.failureOfCall(earlierFailure, known) : last;
+        if (failure instanceof LockBackendException known && startPhase.repeats(known)) {
+            repeatLater(known);
         } else if (end()) {
-            startPhase.callEnded();
-            eventPublisher.callEnded(waiter.name(), failure, waiter.waitedNanos(clock.nanoTime()));
+            eventPublisher.callEnded(
+                    waiter.name(), failure, waiter.timeOfCall(clock.nanoTime()).toNanos());
             futureCompleter.execute(() -> future.completeExceptionally(failure));
         }
     }
 
     /** Passes the future to a new call. This one counts as running until then, so that a closing manager ends the pause. */
-    private void repeatLater() {
+    private void repeatLater(LockBackendException failure) {
         activities.incrementAndGet();
         if (!end()) {
             activityEnded();
@@ -220,7 +229,8 @@ final class AsyncAcquire {
                                 newWaiter,
                                 newSteps,
                                 future,
-                                futureCompleter)
+                                futureCompleter,
+                                Optional.of(failure))
                         .start();
             }
             activityEnded();

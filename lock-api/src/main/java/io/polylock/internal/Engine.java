@@ -150,11 +150,10 @@ public final class Engine {
         options.checkTogether(engineSettings);
         LockClock.Pause pause = clock.newPause();
         Waiter.Origin origin = origin(leastFirstTimeLimit, Duration.ZERO, Duration.ZERO);
-        return call(
-                name,
-                pause::wake,
-                eventPublisher,
-                () -> startPhase.run(wait, time -> await(name, options, time, origin, pause)));
+        long startNanos = clock.nanoTime();
+        StartPhase.Call<LeaseHandle> attempt =
+                time -> await(name, options, time, origin.after(clock.nanoTime() - startNanos), pause);
+        return call(name, pause::wake, eventPublisher, () -> startPhase.run(wait, attempt));
     }
 
     private LeaseHandle acquireOneOfSeveral(

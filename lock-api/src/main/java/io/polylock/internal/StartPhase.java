@@ -9,12 +9,13 @@ import io.polylock.spi.LockClock;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * Lets the first call of a manager start again if the JVM, and not the store, has used its time. That call loads the classes of the
+ * Lets the first call of a JVM on a backend start again if the JVM, and not the store, has used its time. That call loads the classes of the
  * store's client, which takes many time limits on a small share of a processor. Each repetition is a call like any other: its requests have
  * new owner tokens and their own validity, and those without an answer are undone. Thread-safe.
  *
@@ -106,12 +107,14 @@ final class StartPhase {
     <T> T run(Duration wait, Call<T> call) throws InterruptedException {
         callStarted();
         try {
+            Optional<LockBackendException> earlier = Optional.empty();
             for (Duration next = wait; ; next = wait.isZero() ? wait : answerWithin) {
                 try {
                     return call.run(next);
                 } catch (LockBackendException e) {
+                    earlier = Optional.of(failureOfCall(earlier, e));
                     if (!repeats(e)) {
-                        throw e;
+                        throw earlier.get();
                     }
                 }
                 clock.newPause().await(PAUSE);
@@ -119,6 +122,12 @@ final class StartPhase {
         } finally {
             callEnded();
         }
+    }
+
+    /** A repetition that was not applied does not make the outcome of an earlier request known. */
+    static LockBackendException failureOfCall(Optional<LockBackendException> earlier, LockBackendException last) {
+        return earlier.filter(first -> first.outcome() == Outcome.UNKNOWN && last.outcome() == Outcome.NOT_APPLIED)
+                .orElse(last);
     }
 
     void callStarted() {
@@ -149,11 +158,8 @@ final class StartPhase {
         }
     }
 
-    boolean repeats(Throwable failure) {
-        return !over
-                && failure instanceof LockBackendException known
-                && known.outcome() != Outcome.REFUSED
-                && isJvmBusy();
+    boolean repeats(LockBackendException failure) {
+        return !over && failure.outcome() != Outcome.REFUSED && isJvmBusy();
     }
 
     /** Measures first, because a thread that was stopped may continue before the timer. */

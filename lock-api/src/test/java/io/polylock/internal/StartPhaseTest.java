@@ -15,6 +15,7 @@ import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
+import io.polylock.LockTimeoutException;
 import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
@@ -22,6 +23,9 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -123,6 +127,33 @@ class StartPhaseTest {
         assertThat(failedEvents).hasValue(1);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"TRY", "ASYNC_TRY"})
+    void anUnknownOutcomeStaysUnknownAfterRepetitionsThatWereNotApplied(First call) {
+        backend.onAcquire(request -> {
+            failAfterTimeLimit(Integer.MAX_VALUE);
+            pass(TIMEOUT);
+            throw ScriptedBackend.noAnswer();
+        });
+
+        assertThatThrownBy(() -> clock.join(call.start.apply(clock, manager), LONG))
+                .cause()
+                .hasFieldOrPropertyWithValue("outcome", Outcome.UNKNOWN);
+        assertThat(backend.acquires).hasSizeGreaterThan(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"WAIT", "ASYNC_WAIT"})
+    void aTimeoutReportsTheTimeOfAllRepetitions(First call) {
+        var unused = backend.tryAcquire(new LockRequest(new LockName(NAME), OwnerToken.random(), "", LONG, TIMEOUT));
+        failAfterTimeLimit(3);
+
+        assertThatThrownBy(() -> clock.join(call.start.apply(clock, manager), LONG))
+                .cause()
+                .isInstanceOfSatisfying(LockTimeoutException.class, timeout -> assertThat(timeout.waited())
+                        .isGreaterThan(TIMEOUT.multipliedBy(3)));
+    }
+
     @Test
     void repetitionsEndWithTheThrottling() {
         stalls.set(15);
@@ -222,6 +253,7 @@ class StartPhaseTest {
         clock.advance(TIMEOUT);
 
         assertThat(call.cancel(false)).isTrue();
+        assertThat(warm).as("the end of the first call").isTrue();
         clock.advance(TIMEOUT);
 
         assertThat(backend.acquires).hasSize(1);

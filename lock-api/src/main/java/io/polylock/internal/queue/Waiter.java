@@ -48,6 +48,17 @@ public final class Waiter {
         public static Origin onBehalfOf(Recipient recipient, Optional<AttemptResult> lastResult) {
             return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
         }
+
+        /** The origin of a repetition, whose call has already waited for this time. */
+        public Origin after(long nanos) {
+            return new Origin(
+                    recipient,
+                    lastResult,
+                    leastFirstTimeLimit,
+                    timeBefore.plusNanos(nanos),
+                    timeOfEarlierLocks,
+                    answerWithin);
+        }
     }
 
     private static final long FINAL_CHECK_NANOS = Duration.ofMillis(50).toNanos();
@@ -93,7 +104,7 @@ public final class Waiter {
 
     /** The waiter for a repetition of the call. */
     public Waiter repeated(long nowNanos, Duration wait, Runnable newWakeUp) {
-        return new Waiter(slot, options, nowNanos, wait, newWakeUp, origin);
+        return new Waiter(slot, options, nowNanos, wait, newWakeUp, origin.after(waitedNanos(nowNanos)));
     }
 
     public Slot slot() {
