@@ -24,15 +24,8 @@ public final class Slots {
         if (hashed.indexOf('}') >= 0) {
             return mark + '{' + tag(ofHashed(hashed)) + '}' + key;
         }
-        // Each request builds several such keys, and a builder that has to grow would allocate three times as much.
-        String rest = hashed.equals(key) ? "" : key;
-        return new StringBuilder(mark.length() + hashed.length() + rest.length() + 2)
-                .append(mark)
-                .append('{')
-                .append(hashed)
-                .append('}')
-                .append(rest)
-                .toString();
+        // Each request builds several such keys. The operator + is compiled to a builder that grows, and allocates twice as much.
+        return String.join("", mark, "{", hashed, "}", hashed.equals(key) ? "" : key);
     }
 
     /** A short text without braces whose hash is a slot. */
