@@ -4,7 +4,6 @@ package io.polylock.command;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockException;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
@@ -22,7 +21,6 @@ import java.util.stream.IntStream;
 /** Waits for a lock, and reports a long wait. */
 final class LockWait {
 
-    private static final Duration FOR_EVER = Duration.ofDays(36_500);
     private static final long SILENT_SECONDS = 2;
 
     private final LockManager locks;
@@ -40,31 +38,19 @@ final class LockWait {
     }
 
     /**
-     * Acquires the lock within the time that the user has chosen, also if the store starts later.
+     * Acquires the lock. After the first answer, the wait goes on although the store is away for a while.
      *
-     * @param storeMessages reports a store that does not answer yet
+     * @param storeWait decides whether the call outlasts a failure of the first request
      * @return empty if another process held the lock until the end of the wait
      */
-    Optional<Lease> acquire(Duration wait, Messages storeMessages) throws InterruptedException {
-        long startNanos = System.nanoTime();
+    Optional<Lease> acquire(Duration wait, StoreWait storeWait) throws InterruptedException {
         Optional<Lease> lease;
         try {
             lease = lock.tryAcquire();
         } catch (LockBackendException e) {
-            Duration rest = wait.minusNanos(System.nanoTime() - startNanos);
-            if (e.outcome() == Outcome.REFUSED || rest.isNegative()) {
-                throw e;
-            }
-            storeMessages.print("waits for the store, and then for the lock: " + e.getMessage());
-            return awaitSilently(rest);
+            return awaitSilently(storeWait.restAfter(e));
         }
         return lease.isPresent() || wait.isZero() ? lease : await(wait);
-    }
-
-    /** Waits without a limit. A store that does not answer the first request ends the call at once, because its URL may be wrong. */
-    Optional<Lease> acquire() throws InterruptedException {
-        Optional<Lease> lease = lock.tryAcquire();
-        return lease.isPresent() ? lease : await(FOR_EVER);
     }
 
     private Optional<Lease> await(Duration wait) throws InterruptedException {
@@ -83,6 +69,9 @@ final class LockWait {
             return Optional.of(lock.acquire(wait));
         } catch (LockTimeoutException held) {
             return Optional.empty();
+        } catch (LockBackendException e) {
+            // At the end of a wait, the library wraps the failure in advice for callers in Java.
+            throw e.getCause() instanceof LockBackendException cause ? cause : e;
         }
     }
 

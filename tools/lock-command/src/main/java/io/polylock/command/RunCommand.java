@@ -61,6 +61,7 @@ import picocli.CommandLine.Spec;
         versionProvider = LockCommands.Version.class)
 final class RunCommand implements Callable<Integer> {
 
+    private static final Duration FOR_EVER = Duration.ofDays(36_500);
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(1);
     private static final int LARGEST_EXIT_CODE = 255;
     private static final int MOST_PERMITS = 100;
@@ -148,7 +149,10 @@ final class RunCommand implements Callable<Integer> {
 
     private int run(Program program, Messages messages) throws InterruptedException {
         SignalRelay signals = SignalRelay.install(Thread.currentThread());
-        try (LockManager locks = store.open()) {
+        Optional<Duration> limit = noWait ? Optional.of(Duration.ZERO) : wait;
+        // Without a limit, a store that does not answer the first request ends the call, because its URL may be wrong.
+        StoreWait storeWait = new StoreWait(limit.orElse(Duration.ZERO), messages);
+        try (LockManager locks = storeWait.open(store::open)) {
             // A TTL that the user has chosen also says how long an outage the command must survive.
             boolean hasOwnTtl =
                     Objects.requireNonNull(spec).commandLine().getParseResult().hasMatchedOption("--ttl");
@@ -166,8 +170,7 @@ final class RunCommand implements Callable<Integer> {
                     .withMode(mode);
             LockWait lockWait =
                     new LockWait(locks, lock, permits, mode, conflictExitCode == 0 ? Messages.NONE : messages);
-            Optional<Duration> limit = noWait ? Optional.of(Duration.ZERO) : wait;
-            Optional<Lease> lease = limit.isPresent() ? lockWait.acquire(limit.get(), messages) : lockWait.acquire();
+            Optional<Lease> lease = lockWait.acquire(limit.isPresent() ? storeWait.forLock() : FOR_EVER, storeWait);
             if (lease.isEmpty()) {
                 lockWait.reportHolder();
                 return conflictExitCode;

@@ -50,7 +50,7 @@ final class StoreOptions {
         return messages;
     }
 
-    /** Opens a manager, which does not connect to the store yet. */
+    /** Opens a manager, which connects to the store only if the URL asks to create the table. */
     LockManager open() {
         String text = url.or(() -> Optional.ofNullable(System.getenv(VARIABLE)))
                 .filter(given -> !given.isBlank())

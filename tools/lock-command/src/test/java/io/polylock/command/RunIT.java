@@ -10,6 +10,7 @@ import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.command.InstalledCommand.Result;
 import io.polylock.command.InstalledCommand.Running;
+import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.Eventually;
@@ -119,6 +120,20 @@ class RunIT {
 
             assertThat(running.result().code()).isZero();
             assertThat(running.out()).isEqualTo("ran\n");
+        }
+    }
+
+    @Test
+    void anExplicitWaitCoversTheCreationOfTheTable() {
+        try (PostgresServer late = PostgresServer.start()) {
+            late.kill();
+            String url = late.url() + "&polylock.createTable=true";
+            Running running = polylock.start("run", "-u", url, "-w", "5m", "late", "echo", "ran")
+                    .awaitErr("waits for the store");
+            late.restart();
+
+            assertThat(running.result().code()).isZero();
+            assertThat(running.err()).containsOnlyOnce("waits for");
         }
     }
 
