@@ -24,7 +24,8 @@ public final class Slots {
         if (hashed.indexOf('}') >= 0) {
             return mark + '{' + tag(ofHashed(hashed)) + '}' + key;
         }
-        // Each request builds several such keys. The operator + is compiled to a builder that grows, and allocates twice as much.
+        // Each request builds several such keys. The operator + is compiled to a builder that grows, and allocates
+        // twice as much.
         return String.join("", mark, "{", hashed, "}", hashed.equals(key) ? "" : key);
     }
 
