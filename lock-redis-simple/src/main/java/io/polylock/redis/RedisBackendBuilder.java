@@ -227,7 +227,8 @@ record RedisBackendBuilder(
                         ? new GuardedResending()
                         : new SharedRenewals(
                                 () -> deployment == DeploymentMode.CLUSTER,
-                                (leases, deadline) -> operations.renewAll(leases, closable, deadline)));
+                                (leases, deadline) -> operations.renewAll(leases, closable, deadline),
+                                (locks, deadline) -> operations.probe(locks, closable, deadline)));
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {
             features.add(new ClusterInspection(keys, cluster, closable));

@@ -12,6 +12,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
@@ -53,14 +54,21 @@ class SharedRenewalsIT {
     }
 
     @Test
-    void aProbeSendsNoSharedScriptFirst() {
-        backend.renew(hold("taken"));
+    void aProbeIsOneScript() {
+        List<LockRequest> locks = List.of(stranger(hold("taken")), stranger(hold("released")));
+        server.ask("DEL", "lock:released");
+        BatchRenewal batches = backend.feature(BatchRenewal.class).orElseThrow();
+        batches.probeAll(locks);
         server.ask("CONFIG", "RESETSTAT");
 
-        assertThat(backend.feature(BatchRenewal.class).orElseThrow().probeAll(List.of(fresh("taken"), fresh("free"))))
+        assertThat(batches.probeAll(locks))
                 .containsExactly(
                         new RenewResult.Answered(Ownership.OTHER_OWNER), new RenewResult.Answered(Ownership.ABSENT));
-        assertThat(scripts()).isEqualTo(2);
+        assertThat(scripts()).isOne();
+    }
+
+    private static LockRequest stranger(LockRequest lease) {
+        return new LockRequest(lease.name(), OwnerToken.random(), "", lease.ttl(), lease.answerWithin());
     }
 
     @Test
@@ -87,6 +95,9 @@ class SharedRenewalsIT {
 
         assertThat(List.of(results.get(0), results.get(2))).containsOnly(HELD);
         assertThat(results.get(1)).isInstanceOf(RenewResult.Failed.class);
+        assertThat(backend.feature(BatchRenewal.class).orElseThrow().probeAll(List.of(fresh("a1"), fresh("forbidden"))))
+                .as("the results of a probe")
+                .startsWith(new RenewResult.Answered(Ownership.OTHER_OWNER));
     }
 
     private LockRequest hold(String name) {

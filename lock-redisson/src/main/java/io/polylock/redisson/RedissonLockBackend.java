@@ -93,7 +93,7 @@ public final class RedissonLockBackend implements LockBackend {
         if (internals.isCluster()) {
             features.add((Sharding) lock -> executor.masterOf(() -> internals.key(lock)));
         }
-        features.add(new SharedRenewals(internals::isCluster, this::renewAll));
+        features.add(new SharedRenewals(internals::isCluster, this::renewAll, this::probe));
     }
 
     /**
@@ -164,6 +164,10 @@ public final class RedissonLockBackend implements LockBackend {
         return queues.runNow(leases, calls::renew, deadline).stream()
                 .map(this::renewed)
                 .toList();
+    }
+
+    private String probe(List<LockRequest> locks, Deadline deadline) {
+        return acknowledgement.run(calls.probe(locks), deadline) instanceof String taken ? taken : "";
     }
 
     private RenewResult renewed(BatchedRequest<?, Object> renewal) {

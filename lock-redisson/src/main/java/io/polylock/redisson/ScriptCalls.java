@@ -3,6 +3,7 @@ package io.polylock.redisson;
 
 import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.LuaScript;
+import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -12,6 +13,8 @@ import java.util.stream.Stream;
 
 /** Builds the {@link ScriptCall} of each operation: its keys and its arguments, with durations in milliseconds. */
 final class ScriptCalls {
+
+    private static final LuaScript PROBE = LuaScript.of(SharedRenewals.PROBE);
 
     private final RedissonInternals internals;
     private final List<String> countReplicas;
@@ -46,6 +49,11 @@ final class ScriptCalls {
     ScriptCall handOver(OwnerToken giver, LockRequest heir) {
         List<String> arguments = concat(grantArguments(heir), List.of(ownerField(giver)));
         return call(LockScripts.HAND_OVER, heir.name(), concat(arguments, countReplicas));
+    }
+
+    ScriptCall probe(List<LockRequest> locks) {
+        return new ScriptCall(
+                PROBE, locks.stream().map(lock -> internals.key(lock.name())).toList(), List.of());
     }
 
     /** Renews one reader, or exclusive leases with the same TTL. */

@@ -11,6 +11,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
@@ -50,6 +51,24 @@ class SharedRenewalsIT {
             assertThat(hoursLeft("n" + i)).isEqualTo(i == 70 ? 5 : 3);
             assertThat(hoursLeft(RedissonKeys.companion("n" + i))).isEqualTo(i == 70 ? 6 : 4);
         }
+    }
+
+    @Test
+    void aProbeIsOneScript() {
+        List<LockRequest> locks = List.of(stranger(hold("taken")), stranger(hold("released")));
+        server.ask("DEL", "released");
+        BatchRenewal batches = backend.feature(BatchRenewal.class).orElseThrow();
+        batches.probeAll(locks);
+        server.ask("CONFIG", "RESETSTAT");
+
+        assertThat(batches.probeAll(locks))
+                .containsExactly(
+                        new RenewResult.Answered(Ownership.OTHER_OWNER), new RenewResult.Answered(Ownership.ABSENT));
+        assertThat(scripts()).isOne();
+    }
+
+    private static LockRequest stranger(LockRequest lease) {
+        return new LockRequest(lease.name(), OwnerToken.random(), "", lease.ttl(), lease.answerWithin());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.polylock.internal.support.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
@@ -25,10 +26,23 @@ import java.util.function.BooleanSupplier;
  *
  * @param isCluster a cluster gets a script for each lease, because few leases have the same slot
  * @param scripts runs one script for each list of leases, and returns one result for each script
+ * @param probe runs {@link #PROBE} on the locks of the requests, and returns its reply
  */
 public record SharedRenewals(
-        BooleanSupplier isCluster, BiFunction<List<List<LockRequest>>, Deadline, List<RenewResult>> scripts)
+        BooleanSupplier isCluster,
+        BiFunction<List<List<LockRequest>>, Deadline, List<RenewResult>> scripts,
+        BiFunction<List<LockRequest>, Deadline, String> probe)
         implements BatchRenewal {
+
+    /** KEYS: locks. Returns a character for each: 1 if it is taken, and 0 if not. */
+    public static final String PROBE =
+            """
+            local taken = {}
+            for i = 1, #KEYS do
+              taken[i] = redis.call('pttl', KEYS[i]) == -2 and '0' or '1'
+            end
+            return table.concat(taken)
+            """;
 
     /** A script blocks the server. */
     private static final int MOST_LEASES = 64;
@@ -67,10 +81,40 @@ public record SharedRenewals(
         return List.of(results);
     }
 
-    /** A shared script would end at its first lock. */
     @Override
     public List<RenewResult> probeAll(List<LockRequest> requests) {
-        return scripts.apply(requests.stream().map(List::of).toList(), deadlineOf(requests));
+        Deadline deadline = deadlineOf(requests);
+        String taken = probeTogether(requests, deadline);
+        return taken.length() == requests.size()
+                ? taken.chars()
+                        .<RenewResult>mapToObj(mark ->
+                                new RenewResult.Answered(mark == '1' ? Ownership.OTHER_OWNER : Ownership.ABSENT))
+                        .toList()
+                : scripts.apply(requests.stream().map(List::of).toList(), deadline);
+    }
+
+    /** Returns an empty text if each lock needs a script of its own. A probe has half as many keys as a renewal, and no owners. */
+    private String probeTogether(List<LockRequest> requests, Deadline deadline) {
+        if (requests.isEmpty()
+                || isCluster.getAsBoolean()
+                || requests.size() * longestName(requests) > 3 * MOST_BYTES_OF_NAMES) {
+            return "";
+        }
+        try {
+            return probe.apply(requests, deadline);
+        } catch (LockBackendException e) {
+            if (deadline.hasPassed() || Thread.currentThread().isInterrupted()) {
+                throw e;
+            }
+            return "";
+        }
+    }
+
+    private static int longestName(List<LockRequest> requests) {
+        return requests.stream()
+                .mapToInt(request -> request.name().value().getBytes(UTF_8).length)
+                .max()
+                .orElse(1);
     }
 
     private static Deadline deadlineOf(List<LockRequest> requests) {
@@ -82,11 +126,7 @@ public record SharedRenewals(
 
     /** The positions of the leases of each script. */
     private List<List<Integer>> divide(List<LockRequest> requests) {
-        int longestName = requests.stream()
-                .mapToInt(request -> request.name().value().getBytes(UTF_8).length)
-                .max()
-                .orElse(1);
-        int most = isCluster.getAsBoolean() ? 1 : Math.min(MOST_LEASES, MOST_BYTES_OF_NAMES / longestName);
+        int most = isCluster.getAsBoolean() ? 1 : Math.min(MOST_LEASES, MOST_BYTES_OF_NAMES / longestName(requests));
         List<List<Integer>> all = new ArrayList<>();
         Map<Long, List<Integer>> lastByTtl = new HashMap<>();
         for (int i = 0; i < requests.size(); i++) {

@@ -77,6 +77,10 @@ public final class RedisOperations {
                 .toList();
     }
 
+    public String probe(List<LockRequest> locks, ScriptExecutor executor, Deadline deadline) {
+        return ReplyValues.text(executor.run(calls.probe(locks), QueueKind.ACQUIRE, deadline));
+    }
+
     private RenewResult renewed(ScriptExecutor.Result result, ScriptExecutor executor) {
         if (result instanceof ScriptExecutor.Result.Failed failed) {
             return new RenewResult.Failed(failed.failure());

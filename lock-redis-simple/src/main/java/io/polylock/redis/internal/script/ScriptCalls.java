@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
+import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
@@ -13,6 +14,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /** Builds the script call of each operation: the keys, and the arguments as text. Immutable. */
 public final class ScriptCalls {
+
+    private static final Script PROBE = Script.of(SharedRenewals.PROBE);
 
     private static final Duration LARGEST_SKEW = Duration.ofDays(36_500);
     private static final long NANOS_PER_MICRO = 1_000;
@@ -83,6 +86,10 @@ public final class ScriptCalls {
     public Script.Call exchangeSettings(String settings, Duration ttl) {
         return LockScripts.EXCHANGE.on(
                 List.of(keys.quorumSettings()), List.of(settings, Long.toString(ttl.toMillis())));
+    }
+
+    public Script.Call probe(List<LockRequest> locks) {
+        return PROBE.on(locks.stream().map(lock -> keys.lock(lock.name())).toList(), List.of());
     }
 
     /** Renews one reader, or exclusive leases with the same TTL. */
