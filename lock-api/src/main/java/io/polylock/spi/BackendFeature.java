@@ -38,6 +38,11 @@ public sealed interface BackendFeature
      * @return the implementation; empty if the list has none
      */
     static <F extends BackendFeature> Optional<F> find(List<? extends BackendFeature> features, Class<F> type) {
-        return features.stream().filter(type::isInstance).findFirst().map(type::cast);
+        for (BackendFeature feature : features) {
+            if (type.isInstance(feature)) {
+                return Optional.of(type.cast(feature));
+            }
+        }
+        return Optional.empty();
     }
 }

@@ -52,10 +52,11 @@ public final class BatchedRequest<C, R> {
 
     /** The deadline of a batch, which must not end before any of its requests. */
     public static Deadline latestDeadline(List<? extends BatchedRequest<?, ?>> requests) {
-        return requests.stream()
-                .map(BatchedRequest::deadline)
-                .reduce((one, other) -> one.nanos() - other.nanos() > 0 ? one : other)
-                .orElseThrow();
+        Deadline latest = requests.get(0).deadline();
+        for (BatchedRequest<?, ?> request : requests) {
+            latest = latest.nanos() - request.deadline().nanos() > 0 ? latest : request.deadline();
+        }
+        return latest;
     }
 
     public C content() {
