@@ -139,7 +139,7 @@ class RunIT {
 
     @Test
     void anExplicitWaitFailsAtItsEndWithoutAStoreAndAtOnceAfterARefusedLogin() {
-        String wrongLogin = "redis://nobody:hush@" + SERVER.host() + ":" + SERVER.port();
+        String wrongLogin = "redis://unknown:hush@" + SERVER.host() + ":" + SERVER.port();
 
         assertThat(polylock.run("run", "-u", "redis://127.0.0.1:1", "-E", "0", "-w", "3", "name", "true")
                         .code())
