@@ -177,6 +177,11 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-servers</artifactId>
       <scope>test</scope>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The API for applications, the SPI for backends, and the engine that connects them. Requires only the JDK. */
 module io.polylock {
+    requires static com.google.errorprone.annotations;
     requires static java.management;
     requires static jdk.jfr;
     // one annotation, which only the Kotlin compiler reads
@@ -10,9 +11,9 @@ module io.polylock {
     exports io.polylock;
     exports io.polylock.memory;
     exports io.polylock.spi;
+    exports io.polylock.spi.support;
     // For the backends of this project alone. Not restricted to their modules, because an application with a
-    // module-info may have them
-    // on the class path.
+    // module-info may have them on the class path.
     exports io.polylock.internal.support;
     exports io.polylock.internal.support.redis;
 

@@ -7,6 +7,7 @@ module io.polylock.jdbc {
     requires io.leangen.geantyref; // of Jdbi, which has no module descriptor
     requires org.jdbi.v3.core;
     requires org.postgresql.jdbc;
+    requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 
     exports io.polylock.jdbc;

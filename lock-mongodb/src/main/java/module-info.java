@@ -6,6 +6,7 @@ module io.polylock.mongodb {
     requires transitive org.mongodb.driver.sync.client;
     requires org.mongodb.bson;
     requires org.mongodb.driver.core;
+    requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 
     exports io.polylock.mongodb;

@@ -4,6 +4,7 @@ module io.polylock.redis {
     requires transitive io.polylock;
     requires transitive redis.clients.jedis;
     requires org.apache.commons.pool2;
+    requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 
     exports io.polylock.redis;

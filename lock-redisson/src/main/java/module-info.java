@@ -11,6 +11,7 @@ module io.polylock.redisson {
     requires io.reactivex.rxjava3;
     requires org.yaml.snakeyaml;
     requires io.netty.transport;
+    requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 
     exports io.polylock.redisson;

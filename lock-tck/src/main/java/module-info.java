@@ -3,6 +3,7 @@
 module io.polylock.tck {
     requires transitive io.polylock;
     requires java.instrument;
+    requires static com.google.errorprone.annotations;
     requires static org.jspecify;
     requires transitive org.junit.jupiter.api;
 

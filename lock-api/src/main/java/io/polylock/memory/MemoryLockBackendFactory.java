@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.support.Retention;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -95,6 +95,15 @@ public interface LockClock {
          */
         Executor lane(String name, int threads);
 
+        /**
+         * Creates a thread pool without a limit, which uses an idle thread if it has one.
+         *
+         * @param name the second part of the names of its threads
+         */
+        default Executor unlimitedLane(String name) {
+            return lane(name, Integer.MAX_VALUE);
+        }
+
         /** Drops scheduled tasks, gives the thread pools one second to finish their tasks, and then interrupts them. */
         @Override
         void close();

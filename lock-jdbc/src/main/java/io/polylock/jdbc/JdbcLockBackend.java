@@ -3,7 +3,6 @@ package io.polylock.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.SqlBackend;
@@ -18,6 +17,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;

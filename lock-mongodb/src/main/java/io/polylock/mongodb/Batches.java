@@ -5,16 +5,15 @@ import com.mongodb.MongoCommandException;
 import com.mongodb.ServerAddress;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BatchedRequest;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -31,8 +30,7 @@ import org.bson.BsonValue;
  */
 final class Batches {
 
-    private final ExecutorService senders = DaemonThreads.onDemand("polylock-mongodb-sender");
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-mongodb-timer");
+    private final BackendThreads threads = new BackendThreads("polylock-mongodb", LockClock.system());
     private final Commands commands;
     private final CollectionSetup setup;
     private final UpdateQueue acquires;
@@ -41,8 +39,8 @@ final class Batches {
     Batches(Commands commands) {
         this.commands = commands;
         this.setup = new CollectionSetup(commands);
-        this.acquires = new UpdateQueue(commands, new Acquires(), senders, timer);
-        this.releases = new UpdateQueue(commands, new Releases(), senders, timer);
+        this.acquires = new UpdateQueue(commands, new Acquires(), threads);
+        this.releases = new UpdateQueue(commands, new Releases(), threads);
     }
 
     /** Answers with the document as it is after the update, or a moment later. */
@@ -56,8 +54,7 @@ final class Batches {
     }
 
     void close() {
-        senders.shutdown();
-        timer.shutdown();
+        threads.close();
     }
 
     /**

@@ -3,16 +3,14 @@ package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /** Sends updates of one kind: alone while few are under way, and otherwise in batches. Thread-safe. */
 final class UpdateQueue {
@@ -35,28 +33,23 @@ final class UpdateQueue {
         Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch);
     }
 
-    UpdateQueue(Commands commands, Sender sender, ExecutorService threads, ScheduledExecutorService timer) {
+    UpdateQueue(Commands commands, Sender sender, BackendThreads threads) {
         this.commands = commands;
         this.sender = sender;
-        var store = new BatchedRequest.Store(
+        var pool = new RequestQueue.Pool(
+                threads,
+                CONNECTIONS,
                 commands::toString,
                 () -> new LockBackendException(
                         Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time" + Failures.LAG));
-        var shared = new RequestQueue.Shared(new AtomicInteger(CONNECTIONS), threads, timer, store);
-        this.queue = new RequestQueue<>(CONNECTIONS, shared, Update::bytes, this::send);
+
+        this.queue = new RequestQueue<>(pool, CONNECTIONS, Update::bytes, this::send);
     }
 
     LockDocument run(Update update, Deadline deadline) {
         commands.requireOpen();
         sender.prepare(deadline);
-        if (!queue.tryEnter()) {
-            return queue.add(update, deadline).reply();
-        }
-        try {
-            return sender.sendAlone(update, deadline);
-        } finally {
-            queue.leave();
-        }
+        return queue.call(update, deadline, alone -> alone.answered(sender.sendAlone(update, deadline)));
     }
 
     /** Does not block. The future reports every failure. */

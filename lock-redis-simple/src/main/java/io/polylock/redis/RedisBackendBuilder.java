@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
@@ -39,6 +38,7 @@ import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.ResendingClient;
+import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,6 @@
 package io.polylock.redis;
 
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.Retention;
 import io.polylock.redis.internal.connection.JedisVersion;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.feature.RedisOperations;
@@ -14,6 +13,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ResendingClient;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.UrlOptions;
 import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.CredentialsSource;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -7,7 +7,6 @@ import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
@@ -16,6 +15,7 @@ import io.polylock.servers.SlotMigration;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.support.BatchedRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

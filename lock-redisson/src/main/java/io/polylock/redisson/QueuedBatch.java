@@ -3,8 +3,8 @@ package io.polylock.redisson;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BatchedRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

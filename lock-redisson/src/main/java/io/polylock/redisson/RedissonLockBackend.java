@@ -2,9 +2,7 @@
 package io.polylock.redisson;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.ScriptQueues.Kind;
@@ -21,6 +19,8 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.Sharding;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;

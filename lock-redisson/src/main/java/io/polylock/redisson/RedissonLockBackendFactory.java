@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
+import io.polylock.spi.support.Retention;
 import java.util.Set;
 
 /**

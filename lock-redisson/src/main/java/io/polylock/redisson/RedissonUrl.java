@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.UrlOptions;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.support.Retention;
 import java.io.File;
 import java.io.IOException;
 import java.net.MalformedURLException;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.LuaScript;
 import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.spi.support.Retention;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +25,7 @@ final class ScriptCalls {
 
     ScriptCalls(RedissonInternals internals, Retention retention) {
         this.retention = retention;
-        this.retentionMillis = retention.millisText();
+        this.retentionMillis = Long.toString(retention.duration().toMillis());
         this.internals = internals;
         this.countReplicas = internals.checksReplicas() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
         this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LockScripts.WITH_REPLICAS) : List.of();

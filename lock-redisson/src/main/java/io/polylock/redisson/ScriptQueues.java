@@ -2,18 +2,18 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.BatchedRequest;
-import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,8 +47,7 @@ final class ScriptQueues implements AutoCloseable {
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
-    private final ExecutorService senderThreads = DaemonThreads.onDemand("polylock-redisson-sender");
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-redisson-timer");
+    private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
 
     private final Map<String, Master> byAddress = new ConcurrentHashMap<>();
 
@@ -77,21 +76,17 @@ final class ScriptQueues implements AutoCloseable {
         executor.connect(deadline);
         ScriptCall built = call.get(); // not by the sender, which serves many requests
         Master master = master(built::lockKey);
-        RequestQueue<Supplier<ScriptCall>, Object> queue = master.queue(kind);
+        boolean mayRunAlone = master.callers.incrementAndGet() <= MOST_CALLERS_ALONE;
         try {
-            return master.callers.incrementAndGet() <= MOST_CALLERS_ALONE && queue.tryEnter()
-                    ? runAlone(queue, new ScriptRequest(built, deadline))
-                    : queue.add(() -> built, deadline).reply();
+            return master.queue(kind).call(() -> built, deadline, alone -> {
+                if (mayRunAlone) {
+                    alone.answered(acknowledgement
+                            .send(new ScriptRequest(built, deadline))
+                            .finish());
+                }
+            });
         } finally {
             master.callers.decrementAndGet();
-        }
-    }
-
-    private Object runAlone(RequestQueue<?, ?> queue, ScriptRequest request) {
-        try {
-            return acknowledgement.send(request).finish();
-        } finally {
-            queue.leave();
         }
     }
 
@@ -122,8 +117,7 @@ final class ScriptQueues implements AutoCloseable {
 
     @Override
     public void close() {
-        senderThreads.shutdown();
-        timer.shutdown();
+        threads.close();
     }
 
     private Master master(Supplier<String> key) {
@@ -133,11 +127,9 @@ final class ScriptQueues implements AutoCloseable {
 
     private Map<Kind, RequestQueue<Supplier<ScriptCall>, Object>> newQueues() {
         int connections = AcquireLimiter.unreserved(internals.poolSize());
-        RequestQueue.Shared shared = new RequestQueue.Shared(
-                new AtomicInteger(connections),
-                senderThreads,
-                timer,
-                new BatchedRequest.Store(executor::place, executor::notSentInTime));
+        Executor senderThreads = threads.pool("sender");
+        var shared = new RequestQueue.Pool(threads, connections, executor::place, executor::notSentInTime)
+                .withSenders(senderThreads, MOST_SENDERS);
         Repetitions repetitions = new Repetitions(internals, senderThreads);
         return Map.of(
                 Kind.ACQUIRE, newQueue(AcquireLimiter.unreserved(connections), shared, repetitions),
@@ -146,9 +138,9 @@ final class ScriptQueues implements AutoCloseable {
     }
 
     private RequestQueue<Supplier<ScriptCall>, Object> newQueue(
-            int connections, RequestQueue.Shared shared, Repetitions repetitions) {
-        return new RequestQueue<>(connections, MOST_SENDERS, shared, call -> BYTES, batch -> new QueuedBatch(
-                        executor, acknowledgement, repetitions)
-                .run(batch));
+            int connections, RequestQueue.Pool shared, Repetitions repetitions) {
+        return new RequestQueue<>(
+                shared, connections, call -> BYTES, batch -> new QueuedBatch(executor, acknowledgement, repetitions)
+                        .run(batch));
     }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.support.Retention;
 import io.polylock.tck.LockBackendTck;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,6 +7,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -28,17 +29,23 @@ public final class DaemonThreadPools {
         this.name = name;
     }
 
-    public synchronized ExecutorService open(String poolName, int threads) {
+    public ExecutorService open(String poolName, int threads) {
+        return add(
+                poolName,
+                new ThreadPoolExecutor(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>()));
+    }
+
+    /** Starts a thread whenever none is idle. Such a thread ends after one idle second. */
+    ExecutorService openUnlimited(String poolName) {
+        return add(
+                poolName, new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>()));
+    }
+
+    private synchronized ExecutorService add(String poolName, ThreadPoolExecutor pool) {
         if (closed) {
             throw new RejectedExecutionException(name + " is closed");
         }
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads,
-                threads,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                DaemonThreads.numbered(name + "-" + poolName));
+        pool.setThreadFactory(DaemonThreads.numbered(name + "-" + poolName));
         pool.allowCoreThreadTimeOut(true);
         pools.add(pool);
         return pool;

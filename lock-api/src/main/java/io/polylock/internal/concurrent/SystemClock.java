@@ -92,6 +92,11 @@ public final class SystemClock implements LockClock {
         }
 
         @Override
+        public Executor unlimitedLane(String name) {
+            return daemonThreadPools.openUnlimited(name);
+        }
+
+        @Override
         @SuppressWarnings("ReturnValueIgnored") // Dropped tasks need no cleanup, because records in the store expire.
         public void close() {
             timer.shutdownNow();

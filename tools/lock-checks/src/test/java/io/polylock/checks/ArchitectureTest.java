@@ -34,11 +34,12 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
 
     private static final String[] API = {
-        "io.polylock", "io.polylock.spi", "io.polylock.internal..", "io.polylock.memory"
+        "io.polylock", "io.polylock.spi..", "io.polylock.internal..", "io.polylock.memory"
     };
     private static final String[] TOOLS = {
         "io.polylock.cli..", "io.polylock.command..", "io.polylock.servers..", "io.polylock.tck.cli.."
     };
+    private static final String GUARDED_BY = "com.google.errorprone.annotations.concurrent";
     private static final String KIT = "io.polylock.tck";
     private static final String SHARED_BY_BACKENDS = "io.polylock.internal.support..";
 
@@ -79,7 +80,7 @@ class ArchitectureTest {
                 .resideInAnyPackage(API)
                 .should()
                 .onlyDependOnClassesThat()
-                .resideInAnyPackage(and(API, "java..", "jdk.jfr..", "org.jspecify..", "kotlin.internal.."))
+                .resideInAnyPackage(and(API, "java..", "jdk.jfr..", "org.jspecify..", GUARDED_BY, "kotlin.internal.."))
                 .check(MAIN);
     }
 
@@ -106,8 +107,9 @@ class ArchitectureTest {
                     CLIENTS.getOrDefault(itself, List.of()).toArray(String[]::new),
                     itself + "..",
                     "io.polylock",
-                    "io.polylock.spi",
+                    "io.polylock.spi..",
                     SHARED_BY_BACKENDS,
+                    GUARDED_BY,
                     "java..",
                     "org.jspecify..");
             classes()

@@ -3,11 +3,12 @@ package io.polylock.jdbc.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.RequestQueue;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -18,12 +19,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -66,10 +65,10 @@ public final class OperationExecutor implements AutoCloseable {
     private final Semaphore subscriptionPermits;
     private final AbandonedStatements abandoned;
     private final int concurrent;
-    private final RequestQueue.Shared queues;
+    private final RowTurns.Shared queues;
     private final RowMarks marks = new RowMarks();
     private final ExecutorService workers;
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-jdbc-timer");
+    private final BackendThreads threads = new BackendThreads("polylock-jdbc", LockClock.system());
     private final ThreadPoolExecutor background;
     private volatile boolean closed;
 
@@ -83,11 +82,10 @@ public final class OperationExecutor implements AutoCloseable {
         this.subscriptionPermits = new Semaphore(Math.max(1, concurrent / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(concurrent);
         this.workers = DaemonThreads.onDemand("polylock-jdbc");
-        this.queues = new RequestQueue.Shared(
-                new AtomicInteger(concurrent),
-                workers,
-                timer,
-                new BatchedRequest.Store(() -> errors().server(), this::noPermitInTime));
+        this.queues = new RowTurns.Shared(
+                threads,
+                new RequestQueue.Pool(threads, concurrent, () -> errors().server(), this::noPermitInTime),
+                this::noPermitInTime);
         this.background = new ThreadPoolExecutor(
                 BACKGROUND_THREADS,
                 BACKGROUND_THREADS,
@@ -248,7 +246,7 @@ public final class OperationExecutor implements AutoCloseable {
         abandoned.close();
         background.shutdownNow();
         workers.shutdown();
-        timer.shutdown();
+        threads.close();
     }
 
     private void acquire(PermitRequest request) {

@@ -2,17 +2,18 @@
 package io.polylock.jdbc.internal.connection;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.BatchedRequest;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Runs requests in statements of their own. They wait for a {@linkplain BusyRows busy row} without a connection, so that a row in demand or
@@ -28,6 +29,9 @@ public final class RowTurns<R> {
     interface Runner {
         <T> T run(Deadline deadline, OperationExecutor.Operation<T> operation);
     }
+
+    /** What all queues of a backend share. */
+    record Shared(BackendThreads threads, RequestQueue.Pool pool, Supplier<LockBackendException> noConnectionInTime) {}
 
     /** A request, and the operation that runs it alone. */
     record Call<R>(LockRequest request, Deadline deadline, OperationExecutor.Operation<R> alone) {
@@ -50,24 +54,20 @@ public final class RowTurns<R> {
 
     private final BusyRows rows;
     private final RowMarks marks;
-    private final RequestQueue.Shared shared;
+    private final Shared shared;
     private final Dialect dialect;
     private final Runner runner;
 
-    RowTurns(int connections, RequestQueue.Shared shared, RowMarks marks, Dialect dialect, Runner runner) {
+    RowTurns(int connections, Shared shared, RowMarks marks, Dialect dialect, Runner runner) {
         this.shared = shared;
         this.marks = marks;
         this.dialect = dialect;
         this.runner = runner;
         this.repetitions = new RequestQueue<>(
-                connections, shared, alone -> RequestQueue.MOST_BYTES, batch -> batch.forEach(this::repeat));
+                shared.pool(), connections, alone -> RequestQueue.MOST_BYTES, batch -> batch.forEach(this::repeat));
         this.forLockedRows = new RequestQueue<>(
+                shared.pool().withFailure(() -> errors().rowLocked()),
                 1,
-                new RequestQueue.Shared(
-                        shared.freeConnections(),
-                        shared.senderThreads(),
-                        shared.timer(),
-                        new BatchedRequest.Store(() -> errors().server(), () -> errors().rowLocked())),
                 alone -> RequestQueue.MOST_BYTES,
                 batch -> batch.forEach(this::repeatInTime));
         this.rows = new BusyRows(connections, marks);
@@ -124,7 +124,7 @@ public final class RowTurns<R> {
     R runEntered(Call<R> call) {
         try {
             return marks.isLocked(call.name())
-                    ? forLockedRows.add(call, call.deadline()).reply()
+                    ? forLockedRows.call(call, call.deadline())
                     : runner.run(call.deadline(), call.alone());
         } finally {
             leave(call.name());
@@ -134,9 +134,9 @@ public final class RowTurns<R> {
     /** The timer resumes the waiting requests, because this thread may belong to the application. */
     void leave(String name) {
         rows.leave(name).ifPresent(turn -> {
-            try {
-                shared.timer().execute(() -> turn.complete(true));
-            } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            if (shared.threads()
+                    .atDeadline(Deadline.in(Duration.ZERO), () -> turn.complete(true))
+                    .isEmpty()) {
                 turn.complete(true);
             }
         });
@@ -155,19 +155,16 @@ public final class RowTurns<R> {
     /** Completes with false if the turn does not come in time. */
     private CompletableFuture<Boolean> untilLastStart(Call<R> call, CompletableFuture<Boolean> turn) {
         CompletableFuture<Boolean> own = turn.copy();
-        try {
-            Future<?> timeout = shared.timer()
-                    .schedule(() -> own.complete(false), call.lastStart().remainingNanos(), TimeUnit.NANOSECONDS);
-            return own.whenComplete((isInTime, thrown) -> timeout.cancel(false));
-        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-            return CompletableFuture.completedFuture(false);
-        }
+        return shared.threads()
+                .atDeadline(call.lastStart(), () -> own.complete(false))
+                .map(timeout -> own.whenComplete((isInTime, thrown) -> timeout.cancel()))
+                .orElseGet(() -> CompletableFuture.completedFuture(false));
     }
 
     private LockBackendException noTurn(Call<R> call) {
         return marks.isLocked(call.name())
                 ? errors().rowLocked()
-                : shared.store().noConnectionInTime().get();
+                : shared.noConnectionInTime().get();
     }
 
     /** A statement that starts too late would lose its connection. */

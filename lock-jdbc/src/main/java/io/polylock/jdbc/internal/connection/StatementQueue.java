@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.jdbc.internal.connection.RowTurns.Call;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,13 +49,13 @@ public final class StatementQueue<R> {
     private final RequestQueue<LockRequest, Decision<R>> queue;
     private final RowTurns<R> turns;
     private final RowMarks marks;
-    private final RequestQueue.Shared shared;
+    private final RowTurns.Shared shared;
     private final Dialect dialect;
     private final SharedStatement<R> statement;
 
     StatementQueue(
             int connections,
-            RequestQueue.Shared shared,
+            RowTurns.Shared shared,
             RowMarks marks,
             Dialect dialect,
             RowTurns.Runner runner,
@@ -65,7 +65,7 @@ public final class StatementQueue<R> {
         this.dialect = dialect;
         this.statement = statement;
         this.turns = new RowTurns<>(connections, shared, marks, dialect, runner);
-        this.queue = new RequestQueue<>(connections, shared, this::bytes, batch -> batch.stream()
+        this.queue = new RequestQueue<>(shared.pool(), connections, this::bytes, batch -> batch.stream()
                 .collect(Collectors.groupingBy(request -> request.content().mode()))
                 .values()
                 .forEach(this::runBatch));
@@ -73,20 +73,10 @@ public final class StatementQueue<R> {
 
     public R run(LockRequest request, OperationExecutor.Operation<R> alone) {
         Call<R> call = turns.call(request, alone);
-        if (queue.tryEnter()) {
-            try {
-                if (turns.rows().tryEnter(call.name())) {
-                    return turns.runEntered(call);
-                }
-            } finally {
-                queue.leave();
-            }
-        }
-        Decision<R> decision = new Decision.Undecided<>();
+        Decision<R> decision = marks.isOrdinary(call.name())
+                ? queue.call(request, call.deadline(), first -> runIfRowIsFree(call, first))
+                : new Decision.Undecided<>();
         while (true) {
-            if (mayShare(call, decision)) {
-                decision = queue.add(request, call.deadline()).reply();
-            }
             if (decision instanceof Decision.Answer<R> answer) {
                 return answer.result();
             }
@@ -98,12 +88,21 @@ public final class StatementQueue<R> {
             } catch (LockBackendException e) {
                 throw failureAfter(decision, e);
             }
+            if (mayShare(call, decision)) {
+                decision = queue.call(request, call.deadline());
+            }
+        }
+    }
+
+    private void runIfRowIsFree(Call<R> call, BatchedRequest<LockRequest, Decision<R>> request) {
+        if (turns.rows().tryEnter(call.name())) {
+            request.answered(Decision.of(turns.runEntered(call)));
         }
     }
 
     /** As {@link #run}, but never blocks. */
     public CompletableFuture<R> submit(LockRequest request, OperationExecutor.Operation<R> alone) {
-        if (shared.timer().isShutdown()) {
+        if (shared.threads().isClosed()) {
             return CompletableFuture.failedFuture(dialect.errors().backendClosed());
         }
         return submit(turns.call(request, alone), new Decision.Undecided<>());

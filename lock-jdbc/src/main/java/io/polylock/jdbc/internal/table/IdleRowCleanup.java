@@ -2,11 +2,11 @@
 package io.polylock.jdbc.internal.table;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.connection.OperationExecutor;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
+import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;

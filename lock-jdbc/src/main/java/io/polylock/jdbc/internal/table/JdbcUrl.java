@@ -2,11 +2,11 @@
 package io.polylock.jdbc.internal.table;
 
 import com.zaxxer.hikari.HikariConfig;
-import io.polylock.internal.support.Retention;
 import io.polylock.jdbc.internal.connection.ConnectionSource;
 import io.polylock.jdbc.internal.connection.DriverUrl;
 import io.polylock.jdbc.internal.connection.UrlSyntax;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

@@ -7,7 +7,6 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.polylock.internal.support.Retention;
 import io.polylock.jdbc.Internals;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.JdbcOptions;
@@ -21,6 +20,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;

@@ -3,9 +3,7 @@ package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.cluster.ClusterTopology.Node;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
@@ -16,6 +14,10 @@ import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +29,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import redis.clients.jedis.exceptions.JedisAskDataException;
@@ -57,6 +58,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
 
     private final ClusterTopology topology;
     private final ExecutorService workers = DaemonThreads.onDemand("polylock-redis-cluster");
+    private final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
     private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-redis-timer");
 
     /** Looks up the masters of slots on one worker, for scripts without a thread. The timer ends the wait of each. */
@@ -64,10 +66,9 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
 
     public ClusterScriptExecutor(ClusterTopology topology) {
         this.topology = topology;
-        var store = new BatchedRequest.Store(topology::place, () -> RedisErrors.noTimeLeft(topology.place()));
         this.lookUps = new RequestQueue<>(
+                new RequestQueue.Pool(threads, 1, topology::place, () -> RedisErrors.noTimeLeft(topology.place())),
                 1,
-                new RequestQueue.Shared(new AtomicInteger(1), workers, timer, store),
                 slot -> 1,
                 batch -> batch.forEach(request -> lookUp(topology, request)));
     }
@@ -120,6 +121,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         topology.close();
         workers.shutdown();
         timer.shutdown();
+        threads.close();
     }
 
     /** Does not claim the request, so that it ends as not applied at its deadline. */

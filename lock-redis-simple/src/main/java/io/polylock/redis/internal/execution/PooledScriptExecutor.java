@@ -3,14 +3,16 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.RequestQueue;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +23,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -49,7 +50,7 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
     private final SenderThreads holderSenders = new SenderThreads(SENDERS, timer);
     private final RequestQueue<RoutedCall, Object> acquireQueue;
     private final RequestQueue<RoutedCall, Object> holderQueue;
-    private final BatchedRequest.Store store;
+    private final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
 
     /** Gives batches the connections in their order. A pool prefers the sender that has just returned one to a sender that waits. */
     private final Semaphore turns;
@@ -71,17 +72,16 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
     public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
-        this.store = new BatchedRequest.Store(pool::place, () -> RedisErrors.queuedTooLong(pool.place()));
-        AtomicInteger free = new AtomicInteger(limit);
-        this.acquireQueue = newQueue(AcquireLimiter.unreserved(limit), free, acquireSenders);
-        this.holderQueue = newQueue(limit, free, holderSenders);
+        var shared = new RequestQueue.Pool(threads, limit, pool::place, () -> RedisErrors.queuedTooLong(pool.place()));
+        this.acquireQueue = newQueue(AcquireLimiter.unreserved(limit), shared, acquireSenders);
+        this.holderQueue = newQueue(limit, shared, holderSenders);
         this.turns = new Semaphore(limit, true);
         this.replicas = replicas;
     }
 
-    private RequestQueue<RoutedCall, Object> newQueue(int connections, AtomicInteger free, SenderThreads senders) {
-        return new RequestQueue<>(
-                connections, new RequestQueue.Shared(free, senders, timer, store), RoutedCall::bytes, this::runBatch);
+    private RequestQueue<RoutedCall, Object> newQueue(
+            int connections, RequestQueue.Pool shared, SenderThreads senders) {
+        return new RequestQueue<>(shared.withSenders(senders, 3), connections, RoutedCall::bytes, this::runBatch);
     }
 
     @Override
@@ -91,17 +91,7 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
 
     /** Runs a script as a batch of one on the thread of the caller, if a connection is free. */
     public Object run(RoutedCall call, QueueKind kind, Deadline deadline) {
-        RequestQueue<RoutedCall, Object> queue = queue(kind);
-        if (!queue.tryEnter()) {
-            return queue.add(call, deadline).reply();
-        }
-        try {
-            BatchedRequest<RoutedCall, Object> request = new BatchedRequest<>(call, deadline, store);
-            execute(new ScriptBatch(this, List.of(request), replicas));
-            return request.reply();
-        } finally {
-            queue.leave();
-        }
+        return queue(kind).call(call, deadline, alone -> execute(new ScriptBatch(this, List.of(alone), replicas)));
     }
 
     @Override
@@ -155,6 +145,7 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
         acquireSenders.close();
         holderSenders.close();
         timer.shutdown();
+        threads.close();
     }
 
     private RequestQueue<RoutedCall, Object> queue(QueueKind kind) {

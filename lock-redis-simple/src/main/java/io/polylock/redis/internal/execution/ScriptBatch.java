@@ -2,12 +2,12 @@
 package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.BatchedRequest;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.execution.RoutedCall.Route;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BatchedRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -56,7 +56,7 @@ final class SenderThreads implements Executor, AutoCloseable {
             first.execute(counted);
         } catch (OutOfMemoryError noThread) {
             if (waiting.remove(counted)) {
-                throw noThread;
+                throw new RejectedExecutionException(noThread);
             }
         }
         if (unfinished.incrementAndGet() > 1 && !further.getQueue().offer(this::runWaiting)) {

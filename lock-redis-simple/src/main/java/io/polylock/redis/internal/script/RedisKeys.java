@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.Retention;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.spi.LockName;
+import io.polylock.spi.support.Retention;
 import java.util.List;
 import java.util.Optional;
 

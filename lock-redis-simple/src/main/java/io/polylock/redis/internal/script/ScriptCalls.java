@@ -25,7 +25,7 @@ public final class ScriptCalls {
 
     public ScriptCalls(RedisKeys keys) {
         this.keys = keys;
-        this.retention = keys.retention().millisText();
+        this.retention = Long.toString(keys.retention().duration().toMillis());
     }
 
     /**

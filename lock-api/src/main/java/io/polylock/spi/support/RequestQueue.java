@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support;
+package io.polylock.spi.support;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
@@ -11,9 +11,9 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /**
@@ -42,13 +42,11 @@ public final class RequestQueue<C, R> {
 
     private static final int CAPACITY = 16_384;
 
-    /** A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
+    /** The largest batch. A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
     public static final int MOST_BYTES = 32 * 1024;
 
+    private final Pool pool;
     private final int connections;
-    private final int mostSenders;
-    private final Shared shared;
-    private final DeadlineTimer timer;
     private final ToIntFunction<C> bytes;
     private final Consumer<List<BatchedRequest<C, R>>> runBatch;
 
@@ -59,58 +57,123 @@ public final class RequestQueue<C, R> {
     private int batches;
     private int senders;
 
-    /**
-     * What the queues of one pool share.
-     *
-     * @param freeConnections the number of unused connections; negative while senders wait for one
-     * @param timer ends the requests of {@link #submit} at their deadlines
-     */
-    public record Shared(
-            AtomicInteger freeConnections,
-            Executor senderThreads,
-            ScheduledExecutorService timer,
-            BatchedRequest.Store store) {}
+    /** The connections that several queues share, and the threads that send on them. Thread-safe. */
+    public static final class Pool {
+
+        final BackendThreads threads;
+        final Supplier<String> place;
+        final Supplier<LockBackendException> notSentInTime;
+        private final Executor senderThreads;
+        private final int mostSenders;
+
+        /** Negative while senders wait for a connection. */
+        private final AtomicInteger freeConnections;
+
+        /**
+         * Starts no thread yet.
+         *
+         * @param connections the number of connections
+         * @param place the address of the store, for messages
+         * @param notSentInTime the failure of a request whose deadline passed before it was written
+         */
+        public Pool(
+                BackendThreads threads,
+                int connections,
+                Supplier<String> place,
+                Supplier<LockBackendException> notSentInTime) {
+            this(threads, new AtomicInteger(connections), place, notSentInTime, threads.pool("sender"), USUAL_SENDERS);
+        }
+
+        private Pool(
+                BackendThreads threads,
+                AtomicInteger freeConnections,
+                Supplier<String> place,
+                Supplier<LockBackendException> notSentInTime,
+                Executor senderThreads,
+                int mostSenders) {
+            this.threads = threads;
+            this.freeConnections = freeConnections;
+            this.place = place;
+            this.notSentInTime = notSentInTime;
+            this.senderThreads = senderThreads;
+            this.mostSenders = mostSenders;
+        }
+
+        /**
+         * Returns the same connections with other senders.
+         *
+         * @param senderThreads throws {@link RejectedExecutionException} if a sender will not run
+         * @param mostSenders for each queue; the default is three
+         */
+        public Pool withSenders(Executor senderThreads, int mostSenders) {
+            return new Pool(threads, freeConnections, place, notSentInTime, senderThreads, mostSenders);
+        }
+
+        /** Returns the same connections with another failure for requests that were not written in time. */
+        public Pool withFailure(Supplier<LockBackendException> notSentInTime) {
+            return new Pool(threads, freeConnections, place, notSentInTime, senderThreads, mostSenders);
+        }
+
+        LockBackendException noThread(Throwable cause) {
+            return new LockBackendException(
+                    Outcome.NOT_APPLIED, "no thread could send the request to " + place.get(), cause);
+        }
+    }
 
     /**
      * Starts no thread yet.
      *
-     * @param connections the most connections that the requests of this queue use at a time
+     * @param connections the most connections of the pool that the requests of this queue use at a time
      * @param bytes the approximate size of a request on the connection
-     * @param runBatch gives each request of a batch its result
+     * @param runBatch {@linkplain BatchedRequest#claim claims} each request just before it writes it, and gives each a result
      */
     public RequestQueue(
-            int connections, Shared shared, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
-        this(connections, USUAL_SENDERS, shared, bytes, runBatch);
-    }
-
-    /** Creates a queue that may have more than the usual three senders, while their shares wait and connections are free. */
-    public RequestQueue(
-            int connections,
-            int mostSenders,
-            Shared shared,
-            ToIntFunction<C> bytes,
-            Consumer<List<BatchedRequest<C, R>>> runBatch) {
+            Pool pool, int connections, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
+        this.pool = pool;
         this.connections = connections;
-        this.mostSenders = mostSenders;
-        this.shared = shared;
-        this.timer = new DeadlineTimer(shared.timer);
         this.bytes = bytes;
         this.runBatch = runBatch;
     }
 
-    /** Returns true if the caller may use a connection itself. It must then call {@link #leave}. */
-    public synchronized boolean tryEnter() {
+    /**
+     * Runs a request, and waits for its {@linkplain BatchedRequest#reply reply}.
+     *
+     * @param runAlone runs on the thread of the caller if a connection is free. If it neither claims the request nor gives it a result, the
+     *     request joins the next batch
+     * @throws LockBackendException if the request fails, or the queue is full
+     */
+    public R call(C content, Deadline deadline, Consumer<BatchedRequest<C, R>> runAlone) {
+        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, pool);
+        if (tryEnter()) {
+            try {
+                runAlone.accept(request);
+            } finally {
+                leave();
+            }
+        }
+        enqueue(request);
+        return request.reply();
+    }
+
+    /** As {@link #call(Object, Deadline, Consumer)}, but always in a batch. */
+    public R call(C content, Deadline deadline) {
+        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, pool);
+        enqueue(request);
+        return request.reply();
+    }
+
+    private synchronized boolean tryEnter() {
         // a sender that has not yet taken its batch will need a connection too
         int underWay = onCallerThreads + Math.max(senders, waiting.size() + inBatches);
-        if (underWay >= connections || shared.freeConnections.getAndUpdate(free -> free > 0 ? free - 1 : free) <= 0) {
+        if (underWay >= connections || pool.freeConnections.getAndUpdate(free -> free > 0 ? free - 1 : free) <= 0) {
             return false;
         }
         onCallerThreads++;
         return true;
     }
 
-    public void leave() {
-        shared.freeConnections.incrementAndGet();
+    private void leave() {
+        pool.freeConnections.incrementAndGet();
         synchronized (this) {
             onCallerThreads--;
         }
@@ -118,50 +181,34 @@ public final class RequestQueue<C, R> {
     }
 
     /**
-     * Adds a request to the next batch.
-     *
-     * @throws LockBackendException if the queue is full
-     */
-    public BatchedRequest<C, R> add(C content, Deadline deadline) {
-        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
-        enqueue(request);
-        return request;
-    }
-
-    /**
      * Adds a request for which no thread waits. The future completes by the deadline, on the thread of a sender or the timer, or on
      * that of the caller if the request cannot be queued.
      */
     public CompletableFuture<R> submit(C content, Deadline deadline) {
-        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, shared.store);
-        CompletableFuture<R> reply;
-        try {
-            reply = request.replyLater(timer);
-        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-            return CompletableFuture.failedFuture(noThread(closedOrNoThread));
-        }
-        try {
-            enqueue(request);
-        } catch (LockBackendException full) {
-            request.failed(full);
-        }
+        BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, pool);
+        CompletableFuture<R> reply = request.replyLater();
+        enqueue(request);
         return reply;
     }
 
     private void enqueue(BatchedRequest<C, R> request) {
-        if (!offer(request)) {
-            throw new LockBackendException(
-                    Outcome.NOT_APPLIED,
-                    CAPACITY + " requests already wait for "
-                            + shared.store.place().get() + "; limit the number of concurrent calls");
+        if (request.isDone() || request.isWritten()) {
+            return;
         }
-        startSender();
+        if (offer(request)) {
+            startSender();
+        } else {
+            request.failed(new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    CAPACITY + " requests already wait for " + pool.place.get()
+                            + "; limit the number of concurrent calls"));
+        }
     }
 
     /** Runs requests in batches on the thread of the caller, past the queue. All have a result afterwards. */
     public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
         List<BatchedRequest<C, R>> requests = contents.stream()
-                .map(content -> new BatchedRequest<C, R>(content, deadline, shared.store))
+                .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
                 .toList();
         for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
             runBatch.accept(takeBatch(unsent, requests.size()));
@@ -191,14 +238,14 @@ public final class RequestQueue<C, R> {
 
     private void startSender() {
         synchronized (this) {
-            if (!needsSender() || senders == mostSenders || onCallerThreads + senders >= connections) {
+            if (!needsSender() || senders == pool.mostSenders || onCallerThreads + senders >= connections) {
                 return;
             }
             senders++;
         }
         try {
-            shared.senderThreads.execute(this::sendUntilEmpty);
-        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            pool.senderThreads.execute(this::sendUntilEmpty);
+        } catch (RejectedExecutionException closedOrNoThread) {
             senderFailed(closedOrNoThread);
         }
     }
@@ -208,7 +255,7 @@ public final class RequestQueue<C, R> {
             return !waiting.isEmpty();
         }
         int withoutBatch = senders - batches;
-        return waiting.size() >= LEAST_SHARE * (withoutBatch + 1) && shared.freeConnections.get() > withoutBatch;
+        return waiting.size() >= LEAST_SHARE * (withoutBatch + 1) && pool.freeConnections.get() > withoutBatch;
     }
 
     private void sendUntilEmpty() {
@@ -223,17 +270,15 @@ public final class RequestQueue<C, R> {
     }
 
     private void send(List<BatchedRequest<C, R>> batch) {
-        shared.freeConnections.decrementAndGet();
+        pool.freeConnections.decrementAndGet();
         try {
             runBatch.accept(batch);
         } catch (RuntimeException | Error e) {
             var failure = new LockBackendException(
-                    Outcome.UNKNOWN,
-                    "a batch of requests to " + shared.store.place().get() + " failed",
-                    e);
+                    Outcome.UNKNOWN, "a batch of requests to " + pool.place.get() + " failed", e);
             batch.forEach(request -> request.batchFailed(failure));
         } finally {
-            shared.freeConnections.incrementAndGet();
+            pool.freeConnections.incrementAndGet();
             synchronized (this) {
                 inBatches -= batch.size();
                 batches--;
@@ -267,13 +312,6 @@ public final class RequestQueue<C, R> {
                 stranded.add(waiting.remove());
             }
         }
-        stranded.forEach(request -> request.batchFailed(noThread(cause)));
-    }
-
-    private LockBackendException noThread(Throwable cause) {
-        return new LockBackendException(
-                Outcome.NOT_APPLIED,
-                "no thread could send the request to " + shared.store.place().get(),
-                cause);
+        stranded.forEach(request -> request.batchFailed(pool.noThread(cause)));
     }
 }

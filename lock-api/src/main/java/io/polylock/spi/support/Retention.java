@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support;
+package io.polylock.spi.support;
 
 import java.time.Duration;
 import java.util.Map;
@@ -39,17 +39,12 @@ public record Retention(Duration duration) {
      * @throws IllegalArgumentException if the option is invalid
      */
     public static Retention of(Map<String, String> options) {
-        String text = options.getOrDefault(OPTION, DEFAULT.millisText());
+        String text = options.getOrDefault(OPTION, Long.toString(DEFAULT.duration.toMillis()));
         long millis = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
         if (millis < SHORTEST.toMillis() || millis > LONGEST.toMillis()) {
             throw new IllegalArgumentException("option 'retention', in ms, must be " + SHORTEST.toMillis() + " to "
                     + LONGEST.toMillis() + " (30 days)");
         }
         return new Retention(Duration.ofMillis(millis));
-    }
-
-    /** Returns the milliseconds as an argument of a script. */
-    public String millisText() {
-        return Long.toString(duration.toMillis());
     }
 }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support;
+package io.polylock.spi.support;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
@@ -23,12 +24,9 @@ public final class BatchedRequest<C, R> {
 
     private final C content;
     private final Deadline deadline;
-    private final Store store;
+    private final RequestQueue.Pool pool;
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
     private final CompletableFuture<Supplier<R>> result = new CompletableFuture<>();
-
-    /** A timed wait for the future would create an exception at each timeout. */
-    private final CountDownLatch done = new CountDownLatch(1);
 
     private enum State {
         WAITING,
@@ -36,21 +34,13 @@ public final class BatchedRequest<C, R> {
         WITHDRAWN
     }
 
-    /**
-     * What messages say about the store.
-     *
-     * @param place its address
-     * @param noConnectionInTime the failure of a request whose deadline passed before it was written
-     */
-    public record Store(Supplier<String> place, Supplier<LockBackendException> noConnectionInTime) {}
-
-    public BatchedRequest(C content, Deadline deadline, Store store) {
+    BatchedRequest(C content, Deadline deadline, RequestQueue.Pool pool) {
         this.content = content;
         this.deadline = deadline;
-        this.store = store;
+        this.pool = pool;
     }
 
-    /** The deadline of a batch, which must not end before any of its requests. */
+    /** Returns the deadline of a batch, which must not end before any of its requests. */
     public static Deadline latestDeadline(List<? extends BatchedRequest<?, ?>> requests) {
         Deadline latest = requests.get(0).deadline();
         for (BatchedRequest<?, ?> request : requests) {
@@ -59,35 +49,38 @@ public final class BatchedRequest<C, R> {
         return latest;
     }
 
+    /** Returns what the caller has asked for. */
     public C content() {
         return content;
     }
 
+    /** Returns the time at which the caller gives up. */
     public Deadline deadline() {
         return deadline;
     }
 
     /** Returns true if the batch may write the request: it was not withdrawn, and time is left. */
     public boolean claim() {
-        if (deadline.hasPassed()) {
-            withdraw(store.noConnectionInTime.get());
+        if (remaining().isZero()) {
+            withdraw(pool.notSentInTime.get());
             return false;
         }
         return state.compareAndSet(State.WAITING, State.WRITTEN) || isWritten();
     }
 
+    /** Returns true if a batch has claimed the request. */
     public boolean isWritten() {
         return state.get() == State.WRITTEN;
     }
 
     /** Sets the reply. The first result of a request counts. */
     public void answered(R reply) {
-        complete(() -> reply);
+        result.complete(() -> reply);
     }
 
     /** Sets a failure whose outcome is known to be that of this request. */
     public void failed(LockBackendException failure) {
-        complete(() -> {
+        result.complete(() -> {
             throw copyForCaller(failure);
         });
     }
@@ -95,7 +88,7 @@ public final class BatchedRequest<C, R> {
     /** Ends the request by a failure of its batch, so that the outcome depends on whether it was written. */
     public void batchFailed(LockBackendException failure) {
         boolean isUnknown = failure.outcome() == Outcome.UNKNOWN;
-        String place = store.place.get();
+        String place = pool.place.get();
         withdraw(
                 isUnknown
                         ? new LockBackendException(
@@ -121,44 +114,55 @@ public final class BatchedRequest<C, R> {
      * @throws LockBackendException if the request has failed
      */
     public R reply() {
-        await();
         if (!isDone()) {
-            timeOut();
+            await();
         }
         return result.join().get();
     }
 
     /** Returns the reply without waiting. A timer ends the request at its deadline, because no thread does. */
-    CompletableFuture<R> replyLater(DeadlineTimer timer) {
-        Future<?> timeout = timer.at(deadline, this::timeOut);
+    CompletableFuture<R> replyLater() {
+        Optional<LockClock.Scheduled> timeout = pool.threads.atDeadline(deadline, this::timeOut);
+        if (timeout.isEmpty()) {
+            withdraw(pool.noThread(new RejectedExecutionException("the timer is closed or has no thread")));
+        }
         return result.thenApply(reply -> {
-            timeout.cancel(false);
+            timeout.ifPresent(LockClock.Scheduled::cancel);
             return reply.get();
         });
     }
 
     private void timeOut() {
-        withdraw(store.noConnectionInTime.get());
-        failed(isWritten() ? noAnswerInTime() : store.noConnectionInTime.get());
+        withdraw(pool.notSentInTime.get());
+        failed(isWritten() ? noAnswerInTime() : pool.notSentInTime.get());
     }
 
     boolean isDone() {
-        return done.getCount() == 0;
+        return result.isDone();
+    }
+
+    private Duration remaining() {
+        return pool.threads.remaining(deadline);
     }
 
     private void await() {
+        LockClock.Pause pause = pool.threads.clock().newPause();
+        CompletableFuture<Void> unused = result.thenRun(pause::wake);
         boolean interrupted = false;
-        while (!isDone() && !deadline.hasPassed()) {
+        while (!isDone() && !remaining().isZero()) {
             try {
-                boolean unused = done.await(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+                pause.await(remaining());
             } catch (InterruptedException e) {
                 interrupted = true;
                 withdraw(new LockBackendException(
-                        Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + store.place.get(), e));
+                        Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + pool.place.get(), e));
             }
         }
         if (interrupted) {
             Thread.currentThread().interrupt();
+        }
+        if (!isDone()) {
+            timeOut();
         }
     }
 
@@ -168,14 +172,9 @@ public final class BatchedRequest<C, R> {
         }
     }
 
-    private void complete(Supplier<R> first) {
-        result.complete(first);
-        done.countDown();
-    }
-
     private LockBackendException noAnswerInTime() {
         return new LockBackendException(
-                Outcome.UNKNOWN, store.place.get() + " did not answer in time; whether it was applied is unknown");
+                Outcome.UNKNOWN, pool.place.get() + " did not answer in time; whether it was applied is unknown");
     }
 
     /** The original has the stack trace of the sender, and may be shared by all requests of a batch. */
