@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** The specification and the test kit must have the same rules. */
 class SpecTest {
 
-    private static final Pattern RULE = Pattern.compile("\\| \\*\\*([A-Z]{3}-[0-9]+)\\*\\* \\| (.+) \\|");
+    private static final Pattern RULE = Pattern.compile("\\*\\*([A-Z]{3}-[0-9]+)\\*\\* (.+)\\.");
 
     @Test
     void everyRuleHasItsTestAndEveryTestItsRule() throws IOException {
@@ -57,7 +57,7 @@ class SpecTest {
                 assertThat(rule.group(2)).as(rule.group(1)).startsWith("MUST ");
                 assertThat(lines.get(i + 1))
                         .as("the intent of " + rule.group(1))
-                        .matches("\\| \\| \\*.+\\* \\|");
+                        .matches("\\*[^*].+\\*");
             }
         }
     }

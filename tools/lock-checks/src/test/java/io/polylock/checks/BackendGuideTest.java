@@ -66,7 +66,7 @@ class BackendGuideTest {
 
         assertThat(rules.results().map(MatchResult::group))
                 .hasSizeGreaterThan(10)
-                .allSatisfy(rule -> assertThat(specification).contains("| **" + rule + "** |"));
+                .allSatisfy(rule -> assertThat(specification).contains("\n**" + rule + "** MUST "));
     }
 
     private static String guide() throws IOException {

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class Specification {
 
     private static final Pattern ENTRY =
-            Pattern.compile("^\\| \\*\\*([A-Z]+-[0-9]+)\\*\\* \\|.*\\R\\| \\| \\*(.*)\\* \\|$", Pattern.MULTILINE);
+            Pattern.compile("^\\*\\*([A-Z]+-[0-9]+)\\*\\* .*\\R\\*(.*)\\*$", Pattern.MULTILINE);
 
     private static final Pattern VERSION =
             Pattern.compile("^This is version ([0-9]+) of the specification\\.$", Pattern.MULTILINE);
