@@ -9,7 +9,7 @@ enum Metric {
     READS("reads/s", 0),
     WRITES("grants of the writer", 0),
     GRANTS("grants/s", 0),
-    SHARE("unluckiest to luckiest manager", 2),
+    SHARE("fairness", 2),
     P50("p50, µs", 0),
     HUNDRED_NAMES("100 names, ms", 1),
     TWO_NAMES("2 names, ms", 1),

@@ -4,13 +4,14 @@ package io.polylock.bench;
 import io.polylock.bench.Candidate.Role;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Writes the results as Markdown, with a table for each workload. */
+/** Writes the results as Markdown, in the tables of {@link ResultTable}. */
 record Report(Results results) {
 
     private static final double TREND = 1.1;
@@ -18,55 +19,95 @@ record Report(Results results) {
             """
             # Benchmark results
 
-            A cell has the median of the rounds and their range. An arrow marks a figure that rose or fell in every round, by more
-            than a tenth in all: its JVM may not have been warm. The ratio divides the first figure of Polylock on the same store
-            by that of the row.
+            Each figure is the median of the rounds. The first figure of a workload also shows their range, and an arrow if it rose or
+            fell in every round, by more than a tenth in all: its JVM may not have been warm. A table shows failed calls if there were any.
             """;
+
+    private record Column(String title, Workload workload, Metric metric, Detail detail) {}
+
+    private enum Detail {
+        MEDIAN,
+        RANGE
+    }
 
     List<String> lines() {
         List<String> lines = new ArrayList<>(INTRODUCTION.lines().toList());
-        for (Workload workload : Workload.values()) {
-            if (!results.candidates(workload).isEmpty()) {
-                lines.addAll(List.of("", "## " + workload.title(), "", workload.description(), ""));
-                lines.addAll(table(workload));
+        for (ResultTable table : ResultTable.ALL) {
+            List<Candidate> candidates = table.parts().stream()
+                    .flatMap(part -> results.candidates(part.workload()).stream())
+                    .distinct()
+                    .sorted()
+                    .toList();
+            if (!candidates.isEmpty()) {
+                lines.addAll(List.of("", "## " + table.title(), "", table.description(), ""));
+                lines.addAll(rows(table, candidates));
             }
         }
         return lines;
     }
 
-    private List<String> table(Workload workload) {
-        List<Candidate> candidates = results.candidates(workload);
-        List<Metric> metrics = Stream.of(Metric.values())
-                .filter(metric -> candidates.stream()
-                        .anyMatch(each -> results.median(workload, each, metric).isPresent()))
-                .toList();
+    private List<String> rows(ResultTable table, List<Candidate> candidates) {
+        List<Column> columns =
+                table.parts().stream().flatMap(part -> columns(part).stream()).toList();
         List<String> lines = new ArrayList<>();
-        lines.add(row("store | candidate", metrics.stream().map(Metric::title), "Polylock to this"));
-        lines.add("|---|---|" + "---:|".repeat(metrics.size() + 1));
+        lines.add(row("store", "candidate", columns.stream().map(Column::title)));
+        lines.add("|---|---|" + "---:|".repeat(columns.size()));
+        Set<StoreType> named = EnumSet.noneOf(StoreType.class);
         for (Candidate candidate : candidates) {
-            String name = candidate.role() == Role.POLYLOCK ? "**" + candidate.title() + "**" : candidate.title();
             lines.add(row(
-                    candidate.store().title() + " | " + name,
-                    metrics.stream().map(metric -> cell(workload, candidate, metric)),
-                    results.failed(workload, candidate) ? "**failed**" : ratio(workload, candidate, metrics.get(0))));
+                    named.add(candidate.store()) ? candidate.store().title() : "",
+                    name(table, candidate),
+                    columns.stream().map(column -> cell(column, candidate))));
         }
         return lines;
     }
 
-    private static String row(String first, Stream<String> cells, String last) {
-        return "| " + first + cells.map(cell -> " | " + cell).collect(Collectors.joining()) + " | " + last + " |";
+    private List<Column> columns(ResultTable.Part part) {
+        List<Column> columns = new ArrayList<>();
+        for (Metric metric : Metric.values()) {
+            if (isShown(part.workload(), metric)) {
+                String label = columns.isEmpty() && !part.label().isEmpty() ? part.label() + ": " : "";
+                Detail detail = columns.isEmpty() ? Detail.RANGE : Detail.MEDIAN;
+                // The median would hide failures that only one round had.
+                columns.add(new Column(
+                        label + metric.title(),
+                        part.workload(),
+                        metric,
+                        metric == Metric.FAILURES ? Detail.RANGE : detail));
+            }
+        }
+        return columns;
     }
 
-    private String cell(Workload workload, Candidate candidate, Metric metric) {
-        List<Double> rounds = results.rounds(workload, candidate, metric);
+    private boolean isShown(Workload workload, Metric metric) {
+        return results.candidates(workload).stream()
+                .flatMap(candidate -> results.rounds(workload, candidate, metric).stream())
+                .anyMatch(value -> metric != Metric.FAILURES || value > 0);
+    }
+
+    private String name(ResultTable table, Candidate candidate) {
+        String name = candidate.role() == Role.POLYLOCK ? "**" + candidate.title() + "**" : candidate.title();
+        boolean failed = table.parts().stream().anyMatch(part -> results.failed(part.workload(), candidate));
+        return failed ? name + " (**failed**)" : name;
+    }
+
+    private static String row(String store, String candidate, Stream<String> cells) {
+        return Stream.concat(Stream.of(store, candidate), cells).collect(Collectors.joining(" | ", "| ", " |"));
+    }
+
+    private String cell(Column column, Candidate candidate) {
+        Metric metric = column.metric();
+        List<Double> rounds = results.rounds(column.workload(), candidate, metric);
         if (rounds.isEmpty()) {
             return "";
         }
-        String median =
-                metric.format(results.median(workload, candidate, metric).orElseThrow());
+        String median = metric.format(
+                results.median(column.workload(), candidate, metric).orElseThrow());
         String least = metric.format(Collections.min(rounds));
         String most = metric.format(Collections.max(rounds));
-        return least.equals(most) ? median : median + " (" + least + "–" + most + ")" + trend(rounds);
+        return column.detail() == Detail.MEDIAN || least.equals(most)
+                ? median
+                : median + " (" + least + "–" + most + ")" + trend(rounds);
     }
 
     private static String trend(List<Double> rounds) {
@@ -79,15 +120,5 @@ record Report(Results results) {
         }
         Collections.reverse(sorted);
         return rounds.equals(sorted) ? " ↓" : "";
-    }
-
-    private String ratio(Workload workload, Candidate candidate, Metric metric) {
-        Candidate polylock = Candidate.on(candidate.store()).stream()
-                .filter(each -> each.role() == Role.POLYLOCK)
-                .findFirst()
-                .orElseThrow();
-        double ratio = results.median(workload, polylock, metric).orElse(Double.NaN)
-                / results.median(workload, candidate, metric).orElse(Double.NaN);
-        return candidate != polylock && Double.isFinite(ratio) ? String.format(Locale.ROOT, "%.2f", ratio) : "";
     }
 }

@@ -8,35 +8,23 @@ import java.util.Set;
 
 /** What a candidate does while it is measured. */
 enum Workload {
-    BUSY("A busy service", "200 threads lock a new name each time. The store is 2 ms away."),
-    BUSY_CROWD("A busy service with 2,000 threads", "The load of the busy service, with ten times as many threads."),
-    BUSY_ASYNC("A busy service with acquireAsync", "The load of the busy service, with 200 calls in flight."),
-    BUSY_CALL_ASYNC("A busy service with callAsync", "The load of the busy service, with 200 calls in flight."),
-    ACQUIRE_ALL(
-            "Several locks with acquireAll",
-            "One thread acquires free locks in one call and closes them. The store is 2 ms away."),
-    CONTENDED("One contended lock", "16 threads of one JVM compete for a lock and hold it for 1 ms, on loopback."),
-    UNCONTENDED("An uncontended lock on loopback", "One thread acquires and releases a lock."),
-    UNCONTENDED_DELAYED(
-            "An uncontended lock with a delay", "One thread acquires and releases a lock. The store is 2 ms away."),
-    WAITING("The cost of waiting", "100 threads wait 8 s for a lock that another process holds."),
-    RENEWAL("The cost of renewal", "1,000 locks are held for 12 s. The libraries renew a lock about every 10 s."),
-    FIRST_CALL(
-            "The first call",
-            "The processor time of a fresh JVM until its first grant by URL, and until the first command of the same client without"
-                    + " Polylock and, where the client allows it, without a pool."),
+    BUSY("A busy service"),
+    BUSY_CROWD("A busy service with 2,000 threads"),
+    BUSY_ASYNC("A busy service with acquireAsync"),
+    BUSY_CALL_ASYNC("A busy service with callAsync"),
+    ACQUIRE_ALL("Several locks with acquireAll"),
+    CONTENDED("One contended lock"),
+    UNCONTENDED("An uncontended lock on loopback"),
+    UNCONTENDED_DELAYED("An uncontended lock with a delay"),
+    WAITING("The cost of waiting"),
+    RENEWAL("The cost of renewal"),
+    FIRST_CALL("The first call"),
     // These come last, because their clients stay open.
-    MANAGERS_16(
-            "16 managers of one thread",
-            "Each manager has its own client and connections. All threads compete for one lock and hold it for 1 ms, on loopback."),
-    MANAGERS_16_PAUSING("16 managers of one thread, with pauses", "Each thread pauses for 5 ms between its calls."),
-    MANAGERS_8("8 managers of two threads", "The load of 16 managers, with two threads in each manager."),
-    MANAGERS_8_PAUSING("8 managers of two threads, with pauses", "Each thread pauses for 5 ms between its calls."),
-    READ_WRITE(
-            "A read-write lock",
-            "4 managers of two threads read one lock for 1 ms each time, on loopback. Then their reads last about 20 ms and overlap"
-                    + " for 1.25 s, while a fifth manager writes with pauses of 50 ms. The waits are those of the writer. A wait"
-                    + " that ends only because the readers stop counts, but not its grant.");
+    MANAGERS_16("16 managers of one thread"),
+    MANAGERS_16_PAUSING("16 managers of one thread, with pauses"),
+    MANAGERS_8("8 managers of two threads"),
+    MANAGERS_8_PAUSING("8 managers of two threads, with pauses"),
+    READ_WRITE("A read-write lock");
 
     static final Duration DELAY = Duration.ofMillis(2);
     static final int CALLERS = 200;
@@ -71,19 +59,13 @@ enum Workload {
             Candidate.POLYLOCK_MONGODB);
 
     private final String title;
-    private final String description;
 
-    Workload(String title, String description) {
+    Workload(String title) {
         this.title = title;
-        this.description = description;
     }
 
     String title() {
         return title;
-    }
-
-    String description() {
-        return description;
     }
 
     boolean supports(Candidate candidate) {

@@ -20,14 +20,31 @@ class ReportTest {
     }
 
     @Test
-    void aRowHasMedianRangeTrendAndRatio() {
+    void aRowHasMedianRangeAndTrend() {
         Results results = busy(Candidate.POLYLOCK_REDIS, 900, 500, 600);
         results.merge(busy(Candidate.RLOCK, 100, 200, 400));
 
         assertThat(new Report(results).lines())
-                .endsWith(
-                        "| one Redis | **Polylock** | 600 (500–900) |  |",
-                        "| one Redis | Redisson RLock | 200 (100–400) ↑ | 3.00 |");
+                .endsWith("| one Redis | **Polylock** | 600 (500–900) |", "|  | Redisson RLock | 200 (100–400) ↑ |");
+    }
+
+    @Test
+    void everyWorkloadIsInOneTable() {
+        assertThat(ResultTable.ALL)
+                .flatExtracting(ResultTable::parts)
+                .extracting(ResultTable.Part::workload)
+                .containsExactlyInAnyOrder(Workload.values());
+    }
+
+    @Test
+    void failedCallsAreShownIfOneRoundHadAny() {
+        Results results = busy(Candidate.RLOCK, 5);
+        results.add(Workload.BUSY, Candidate.RLOCK, Metric.FAILURES, 0);
+        results.add(Workload.BUSY, Candidate.RLOCK, Metric.FAILURES, 0);
+        assertThat(new Report(results).lines()).endsWith("| one Redis | Redisson RLock | 5 |");
+
+        results.add(Workload.BUSY, Candidate.RLOCK, Metric.FAILURES, 7);
+        assertThat(new Report(results).lines()).endsWith("| one Redis | Redisson RLock | 5 | 0 (0–7) |");
     }
 
     @Test
@@ -41,9 +58,9 @@ class ReportTest {
 
         assertThat(new Report(results).lines())
                 .endsWith(
-                        "| one Redis | **Polylock** | 2 (1–3) |  |",
-                        "| one Redis | Redisson RLock |  | **failed** |",
-                        "| five Redis servers | **Polylock** | 7 |  |");
+                        "| one Redis | **Polylock** | 2 (1–3) |",
+                        "|  | Redisson RLock (**failed**) |  |",
+                        "| five Redis servers | **Polylock** | 7 |");
     }
 
     @Test

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.bench;
+
+import java.util.List;
+
+/**
+ * A table of the report. Related workloads stand side by side in it.
+ *
+ * @param description the load, as Markdown
+ */
+record ResultTable(String title, String description, List<Part> parts) {
+
+    /**
+     * The columns of one workload.
+     *
+     * @param label precedes the title of the first column; empty if the table has no other workload
+     */
+    record Part(Workload workload, String label) {}
+
+    static final List<ResultTable> ALL = List.of(
+            of(Workload.BUSY, "200 threads lock a new name each time. The store is 2 ms away."),
+            new ResultTable(
+                    "Other kinds of busy service",
+                    "The same load comes from 2,000 threads, or from 200 asynchronous calls in flight.",
+                    List.of(
+                            new Part(Workload.BUSY_CROWD, "2,000 threads"),
+                            new Part(Workload.BUSY_ASYNC, "`acquireAsync`"),
+                            new Part(Workload.BUSY_CALL_ASYNC, "`callAsync`"))),
+            of(
+                    Workload.ACQUIRE_ALL,
+                    "One thread acquires free locks in one call and closes them. The store is 2 ms away."),
+            new ResultTable(
+                    "An uncontended lock",
+                    "One thread acquires and releases a lock.",
+                    List.of(
+                            new Part(Workload.UNCONTENDED, "loopback"),
+                            new Part(Workload.UNCONTENDED_DELAYED, "2 ms away"))),
+            of(Workload.CONTENDED, "16 threads of one JVM compete for a lock and hold it for 1 ms, on loopback."),
+            new ResultTable(
+                    Workload.MANAGERS_16.title(),
+                    "The same, but each thread has its own client, and calls again at once or after a pause of 5 ms. Fairness"
+                            + " divides the grants of the unluckiest manager by those of the luckiest.",
+                    List.of(
+                            new Part(Workload.MANAGERS_16, "at once"),
+                            new Part(Workload.MANAGERS_16_PAUSING, "with pauses"))),
+            new ResultTable(
+                    Workload.MANAGERS_8.title(),
+                    "The same, with two threads for each client.",
+                    List.of(
+                            new Part(Workload.MANAGERS_8, "at once"),
+                            new Part(Workload.MANAGERS_8_PAUSING, "with pauses"))),
+            of(
+                    Workload.READ_WRITE,
+                    "4 managers of two threads read one lock for 1 ms each time, on loopback. Then reads of about 20 ms overlap"
+                            + " for 1.25 s, while a fifth manager writes with pauses of 50 ms. The waits are those of the writer."
+                            + " A grant after the readers have stopped does not count."),
+            of(Workload.WAITING, "100 threads wait 8 s for a lock that another process holds."),
+            of(Workload.RENEWAL, "1,000 locks are held for 12 s, and renewed about every 10 s."),
+            of(
+                    Workload.FIRST_CALL,
+                    "The processor time of a fresh JVM until its first grant, and until the first command of the bare client,"
+                            + " without a pool if possible."));
+
+    private static ResultTable of(Workload workload, String description) {
+        return new ResultTable(workload.title(), description, List.of(new Part(workload, "")));
+    }
+}
