@@ -5,96 +5,107 @@ import com.mongodb.MongoCommandException;
 import com.mongodb.ServerAddress;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
+import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
-import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonValue;
 
 /**
- * Lets acquire requests, and releases, share commands when more than a few are under way, or no thread waits for them. That saves most of
- * the server's work, and leaves the pool to renewals and the application. The reply to several updates contains no documents, so a batch
- * also reads them. Thread-safe.
+ * The commands for several locks at once, which save most of the server's work. The reply to several updates contains no documents, so a
+ * batch also reads them. Thread-safe.
+ *
+ * @param renewal creates the update that renews a lease
  */
-final class Batches {
+record Batches(Commands commands, Function<LockRequest, Update> renewal) implements BatchRenewal {
 
-    private final BackendThreads threads = new BackendThreads("polylock-mongodb", LockClock.system());
-    private final Commands commands;
-    private final CollectionSetup setup;
-    private final UpdateQueue acquires;
-    private final UpdateQueue releases;
-
-    Batches(Commands commands) {
-        this.commands = commands;
-        this.setup = new CollectionSetup(commands);
-        this.acquires = new UpdateQueue(commands, new Acquires(), threads);
-        this.releases = new UpdateQueue(commands, new Releases(), threads);
-    }
-
-    /** Answers with the document as it is after the update, or a moment later. */
-    UpdateQueue acquires() {
-        return acquires;
-    }
-
-    /** Answers with the document as it was before the update, or a moment earlier. */
-    UpdateQueue releases() {
-        return releases;
-    }
-
-    void close() {
-        threads.close();
+    /** Returns the documents as they are a moment after the updates. */
+    Map<String, LockDocument> acquire(List<BatchedRequest<Update, LockDocument>> batch) {
+        write(batch);
+        return readAfterWrite(updates(batch), BatchedRequest.latestDeadline(batch));
     }
 
     /**
-     * Renews leases in one command, and then reads their documents. An owner that holds its lock afterwards has held it during the
-     * update, because no update restores a lease.
+     * Returns the documents as they were a moment before the updates, because a later read could show the next holder. An update compares
+     * the owner again. If more or fewer documents change than the read predicts, the outcome is unknown.
      */
-    List<RenewResult> renew(List<Update> updates, Deadline deadline) {
-        Map<Integer, RenewResult> failed = new HashMap<>();
-        var unused = write(
-                updates.stream().map(Update::asStatement).toList(),
-                deadline,
-                (index, failure) -> failed.put(index, new RenewResult.Failed(failure)));
-        Map<String, LockDocument> after = readAfterWrite(updates, deadline);
-        return IntStream.range(0, updates.size())
-                .mapToObj(i -> failed.getOrDefault(
-                        i, new RenewResult.Answered(updates.get(i).ownership(after))))
-                .toList();
+    Map<String, LockDocument> release(List<BatchedRequest<Update, LockDocument>> batch) {
+        Map<String, LockDocument> before = read(updates(batch), BatchedRequest.latestDeadline(batch));
+        long expected = updates(batch).stream()
+                .filter(update -> update.ownership(before) == Ownership.HELD)
+                .count();
+        if (write(batch) != expected) {
+            throw new LockBackendException(
+                    Outcome.UNKNOWN, "a lock of " + commands + " changed while a batch of releases was under way");
+        }
+        return before;
     }
 
-    List<RenewResult> probe(List<Update> updates, Deadline deadline) {
-        Map<String, LockDocument> found = read(updates, deadline);
+    /** An owner that holds its lock after the update has held it during the update, because no update restores a lease. */
+    @Override
+    public List<RenewResult> renewAll(List<LockRequest> requests) {
+        return send(requests, (updates, deadline) -> {
+            Map<Integer, LockBackendException> failures = new HashMap<>();
+            write(updates, deadline, failures::put);
+            List<RenewResult> results = new ArrayList<>(answers(updates, readAfterWrite(updates, deadline)));
+            failures.forEach((index, failure) -> results.set(index, new RenewResult.Failed(failure)));
+            return results;
+        });
+    }
+
+    @Override
+    public List<RenewResult> probeAll(List<LockRequest> requests) {
+        return send(requests, (updates, deadline) -> answers(updates, read(updates, deadline)));
+    }
+
+    private List<RenewResult> send(
+            List<LockRequest> requests, BiFunction<List<Update>, Deadline, List<RenewResult>> batch) {
+        List<Update> updates = requests.stream().map(renewal).toList();
+        try {
+            return requests.stream()
+                    .map(LockRequest::answerWithin)
+                    .min(Comparator.naturalOrder())
+                    .map(limit -> EarlyTimeouts.repeat(limit, deadline -> batch.apply(updates, deadline)))
+                    .orElse(List.of());
+        } catch (LockBackendException e) {
+            return Collections.nCopies(requests.size(), new RenewResult.Failed(e));
+        }
+    }
+
+    private static List<RenewResult> answers(List<Update> updates, Map<String, LockDocument> found) {
         return updates.stream()
                 .<RenewResult>map(update -> new RenewResult.Answered(update.ownership(found)))
                 .toList();
     }
 
     /** Ends each request whose statement has failed. */
-    private long write(List<BatchedRequest<Update, LockDocument>> batch, Function<Update, BsonDocument> statement) {
+    private long write(List<BatchedRequest<Update, LockDocument>> batch) {
+        Deadline deadline = BatchedRequest.latestDeadline(batch);
         return write(
-                updates(batch).stream().map(statement).toList(),
-                BatchedRequest.latestDeadline(batch),
-                (index, failure) -> batch.get(index).failed(failure));
+                updates(batch), deadline, (index, failure) -> batch.get(index).failed(failure));
     }
 
     /** Returns how many statements have changed a stored document. */
-    private long write(
-            List<BsonDocument> statements, Deadline deadline, BiConsumer<Integer, LockBackendException> onFailure) {
-        BsonDocument command = commands.named("update")
-                .append("updates", new BsonArray(statements))
-                .append("ordered", BsonBoolean.FALSE);
+    private long write(List<Update> updates, Deadline deadline, BiConsumer<Integer, LockBackendException> onFailure) {
+        BsonArray statements =
+                new BsonArray(updates.stream().map(Update::asStatement).toList());
+        BsonDocument command =
+                commands.named("update").append("updates", statements).append("ordered", BsonBoolean.FALSE);
         BsonDocument reply = commands.write(command, deadline);
         for (BsonValue each : reply.getArray("writeErrors", new BsonArray())) {
             var error = new MongoCommandException(each.asDocument(), new ServerAddress("primary"));
@@ -122,51 +133,5 @@ final class Batches {
 
     private static List<Update> updates(List<BatchedRequest<Update, LockDocument>> batch) {
         return batch.stream().map(BatchedRequest::content).toList();
-    }
-
-    private final class Acquires implements UpdateQueue.Sender {
-
-        @Override
-        public void prepare(Deadline deadline) {
-            setup.require(deadline);
-        }
-
-        @Override
-        public LockDocument sendAlone(Update update, Deadline deadline) {
-            BsonDocument upsert = commands.findAndModify(update).append("upsert", BsonBoolean.TRUE);
-            return commands.modify(upsert.append("new", BsonBoolean.TRUE), deadline);
-        }
-
-        @Override
-        public Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch) {
-            write(batch, update -> update.asStatement().append("upsert", BsonBoolean.TRUE));
-            return readAfterWrite(updates(batch), BatchedRequest.latestDeadline(batch));
-        }
-    }
-
-    private final class Releases implements UpdateQueue.Sender {
-
-        @Override
-        public LockDocument sendAlone(Update update, Deadline deadline) {
-            return commands.modify(commands.findAndModify(update), deadline);
-        }
-
-        /**
-         * A read after a release could show the next holder. The update compares the owner again. If it changes more or fewer documents
-         * than the read predicts, the outcome is unknown.
-         */
-        @Override
-        public Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch) {
-            Map<String, LockDocument> before = read(updates(batch), BatchedRequest.latestDeadline(batch));
-            long expected = batch.stream()
-                    .map(BatchedRequest::content)
-                    .filter(update -> update.ownership(before) == Ownership.HELD)
-                    .count();
-            if (write(batch, Update::asStatement) != expected) {
-                throw new LockBackendException(
-                        Outcome.UNKNOWN, "a lock of " + commands + " changed while a batch of releases was under way");
-            }
-            return before;
-        }
     }
 }

@@ -13,7 +13,7 @@ import org.bson.RawBsonDocument;
  * The update pipelines, each of which calculates the next {@link LockDocument} from the stored one in one atomic step.
  *
  * <p>{@code $name} is a field of the document, and {@code $$now} is the {@link StoreClock}. The other {@code $$name} are variables of the
- * request, which {@link LockCollection} sets. A missing field is smaller than any date, so a new document is free.
+ * request, which an {@link Update} has. A missing field is smaller than any date, so a new document is free.
  */
 enum Change {
     ACQUIRE(
@@ -89,6 +89,11 @@ enum Change {
                     case RELEASE -> RELEASE_READ;
                     default -> this;
                 };
+    }
+
+    /** Whether the change creates a missing document. */
+    boolean isUpsert() {
+        return this == ACQUIRE || this == ACQUIRE_READ;
     }
 
     RawBsonDocument stage(Client client) {

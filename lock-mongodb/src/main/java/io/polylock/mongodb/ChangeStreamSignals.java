@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.mongodb.MongoException;
 import com.mongodb.client.MongoChangeStreamCursor;
 import com.mongodb.client.MongoCursor;
 import com.mongodb.client.MongoIterable;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.SignalListeners;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
+import org.bson.BsonObjectId;
 import org.bson.BsonString;
 import org.bson.BsonValue;
 
@@ -44,32 +44,51 @@ final class ChangeStreamSignals implements ReleaseSignals {
     private static final Duration TIME_TO_ASK = Duration.ofMillis(10);
     private static final long REPLY_INTERVAL_MILLIS = 500;
     private static final long SILENCE_LIMIT_MILLIS = 3_000;
-    private static final long PAUSE_AFTER_FAILURE_MILLIS = 200;
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(200);
+
+    /** A stream opens while the one that it replaces still waits for a reply. */
+    private static final int READERS = 2;
 
     private final Commands commands;
+    private final BackendThreads threads;
+    private final BsonValue client = new BsonObjectId();
     private final SignalListeners listeners = new SignalListeners();
-    private final DelayedSignals delays = new DelayedSignals(listeners);
+    private final DelayedSignals delays;
 
-    /** They take turns, so a stream opens while the one that it replaces still waits for a reply. */
-    private final List<ScheduledExecutorService> readers =
-            List.of(DaemonThreads.timer("polylock-mongodb-signals"), DaemonThreads.timer("polylock-mongodb-signals"));
-
-    // guarded by this
+    @GuardedBy("this")
     private final StreamScope scope = new StreamScope(listeners);
+
+    @GuardedBy("this")
     private int currentStream;
+
+    @GuardedBy("this")
     private boolean isClosed;
+
+    @GuardedBy("this")
     private boolean isReading;
+
+    @GuardedBy("this")
     private boolean hasGap;
+
+    @GuardedBy("this")
     private Deadline unusedFrom = Deadline.in(KEPT_OPEN);
+
+    @GuardedBy("this")
     private CompletableFuture<Optional<MongoException>> opened = new CompletableFuture<>();
 
-    ChangeStreamSignals(Commands commands) {
+    /** Completes with the number of the last stream when all streams have ended. */
+    @GuardedBy("this")
+    private CompletableFuture<Integer> allEnded = CompletableFuture.completedFuture(0);
+
+    ChangeStreamSignals(Commands commands, BackendThreads threads) {
         this.commands = commands;
+        this.threads = threads;
+        this.delays = new DelayedSignals(client, listeners, threads);
     }
 
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
-        Deadline deadline = Deadline.in(answerWithin);
+        Deadline deadline = threads.deadlineIn(answerWithin);
         if (commands.isBehindRouter(deadline)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
@@ -77,7 +96,7 @@ final class ChangeStreamSignals implements ReleaseSignals {
         }
         Subscription subscription = listeners.add(name, listener);
         try {
-            awaitStream(name, Duration.ofNanos(deadline.remainingNanos()));
+            awaitStream(name, threads.remaining(deadline));
             return subscription;
         } catch (RuntimeException | Error e) {
             subscription.close();
@@ -94,30 +113,24 @@ final class ChangeStreamSignals implements ReleaseSignals {
         return listeners.isWatched(name);
     }
 
+    /** The id of this client in the lists of waiting clients. */
     BsonValue client() {
-        return delays.client();
+        return client;
     }
 
     /** To be called after this client has released a lock. */
     void released(LockName name, LockDocument before) {
-        listeners.leaveToOthers(name, before.hasWaitersBesides(client()) ? Optional.of(TIME_TO_ASK) : Optional.empty());
+        listeners.leaveToOthers(name, before.hasWaitersBesides(client) ? Optional.of(TIME_TO_ASK) : Optional.empty());
     }
 
-    /** Waits for the next reply, after which the thread closes the cursor on the server. An interrupted thread could not do that. */
+    /** Waits for the next reply, after which the thread closes the cursor on the server. That needs the client to be open. */
     void close() {
-        synchronized (this) {
-            isClosed = true;
-            readers.forEach(ExecutorService::shutdown);
-        }
-        delays.close();
-        Deadline end = Deadline.in(Duration.ofMillis(2 * REPLY_INTERVAL_MILLIS));
-        try {
-            for (ExecutorService reader : readers) {
-                var unused = reader.awaitTermination(end.remainingNanos(), TimeUnit.NANOSECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        threads.await(stop(), Duration.ofMillis(2 * REPLY_INTERVAL_MILLIS));
+    }
+
+    private synchronized CompletableFuture<Integer> stop() {
+        isClosed = true;
+        return allEnded;
     }
 
     private void awaitStream(LockName name, Duration limit) {
@@ -142,26 +155,30 @@ final class ChangeStreamSignals implements ReleaseSignals {
         unusedFrom = Deadline.in(KEPT_OPEN);
         boolean isMissing = scope.add(name);
         if (!isReading) {
-            replaceStream(0);
+            replaceStream(Duration.ZERO);
         } else if (isMissing) {
             scope.removeFilter();
-            replaceStream(0);
+            replaceStream(Duration.ZERO);
         }
         return opened;
     }
 
-    private synchronized void replaceStream(long delayMillis) {
+    private synchronized void replaceStream(Duration delay) {
         if (opened.isDone()) {
             hasGap |= isReading && !scope.hasPosition();
             opened = new CompletableFuture<>();
         }
-        isReading = true;
         int stream = ++currentStream;
-        var unused = readers.get(stream & 1).schedule(() -> read(stream), delayMillis, TimeUnit.MILLISECONDS);
+        CompletableFuture<Integer> end = new CompletableFuture<>();
+        isReading = threads.after(delay, threads.pool("signals", READERS), () -> read(stream, end))
+                .isPresent();
+        if (isReading) {
+            allEnded = allEnded.thenCombine(end, Math::max);
+        }
     }
 
     /** The driver resumes the stream after a single failure, without losing an event. The cursor ends if the collection is dropped. */
-    private void read(int stream) {
+    private void read(int stream, CompletableFuture<Integer> end) {
         Optional<MongoException> failure = Optional.empty();
         try (MongoCursor<BsonDocument> events = query().cursor()) {
             if (confirm(stream)) {
@@ -178,6 +195,7 @@ final class ChangeStreamSignals implements ReleaseSignals {
         } catch (IllegalStateException closed) {
             failure = Optional.of(new MongoException("the client is closed", closed));
         } finally {
+            end.complete(stream);
             ended(stream, failure);
         }
     }
@@ -225,7 +243,7 @@ final class ChangeStreamSignals implements ReleaseSignals {
             return false;
         }
         if (stream == currentStream && scope.restoreFilter()) {
-            replaceStream(0);
+            replaceStream(Duration.ZERO);
         }
         return stream == currentStream;
     }
@@ -240,7 +258,7 @@ final class ChangeStreamSignals implements ReleaseSignals {
         scope.reset();
         isReading = hasGap = !isClosed && !listeners.isEmpty();
         if (isReading) {
-            replaceStream(PAUSE_AFTER_FAILURE_MILLIS);
+            replaceStream(PAUSE_AFTER_FAILURE);
         }
     }
 }

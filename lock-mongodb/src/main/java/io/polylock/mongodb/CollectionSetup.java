@@ -3,12 +3,10 @@ package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
@@ -17,6 +15,7 @@ import org.bson.BsonString;
 /** Checks the collection, and creates it with the index that deletes documents after their retention. Thread-safe. */
 final class CollectionSetup {
 
+    private static final System.Logger LOG = System.getLogger("io.polylock");
     private static final String INDEX = "{name: 'keepUntil', key: {keepUntil: 1}, expireAfterSeconds: 0}";
 
     /** After a drop, the next acquire creates the collection without the index. */
@@ -37,7 +36,8 @@ final class CollectionSetup {
         if (commands.collection().getNamespace().getDatabaseName().equals("local")) {
             throw refused("is in a database that is not replicated; use another database");
         }
-        indexes(deadline).ifPresentOrElse(found -> check(found, deadline), () -> createIndex(deadline));
+        commands.readUnless(Failures.NAMESPACE_NOT_FOUND, commands.named("listIndexes"), deadline)
+                .ifPresentOrElse(reply -> check(Commands.firstBatch(reply), deadline), () -> createIndex(deadline));
         nextCheck = Deadline.in(CHECK_INTERVAL);
     }
 
@@ -74,28 +74,21 @@ final class CollectionSetup {
 
     /** Only a capped collection accepts a tailable query. This needs no further right, as {@code listCollections} would. */
     private boolean isCapped(Deadline deadline) {
-        try {
-            plan(commands.named("find").append("tailable", BsonBoolean.TRUE), deadline);
-            return true;
-        } catch (LockBackendException e) {
-            if (Failures.isBadValue(e)) {
-                return false;
-            }
-            throw e;
-        }
+        BsonDocument query = commands.named("find").append("tailable", BsonBoolean.TRUE);
+        return commands.readUnless(Failures.BAD_VALUE, explain(query), deadline).isPresent();
     }
 
     private int shardsOfOneName(Deadline deadline) {
         BsonDocument query = commands.named("find").append("filter", BsonDocument.parse("{_id: 'name'}"));
-        return plan(query, deadline)
+        return commands.read(explain(query), deadline)
+                .getDocument("queryPlanner")
                 .getDocument("winningPlan")
                 .getArray("shards")
                 .size();
     }
 
-    private BsonDocument plan(BsonDocument query, Deadline deadline) {
-        BsonDocument command = new BsonDocument("explain", query).append("verbosity", new BsonString("queryPlanner"));
-        return commands.read(command, deadline).getDocument("queryPlanner");
+    private static BsonDocument explain(BsonDocument query) {
+        return new BsonDocument("explain", query).append("verbosity", new BsonString("queryPlanner"));
     }
 
     private LockBackendException refused(String causeAndRemedy) {
@@ -107,25 +100,22 @@ final class CollectionSetup {
         try {
             createIndex(deadline.share(2, Duration.ZERO));
         } catch (LockBackendException e) {
-            SafeLog.logFailure(
-                    Level.WARNING, () -> "old locks stay in " + commands + " until you create the index " + INDEX, e);
+            warn("old locks stay in " + commands + " until you create the index " + INDEX, e);
+        }
+    }
+
+    private static void warn(String message, LockBackendException failure) {
+        String reason = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+        try {
+            LOG.log(Level.WARNING, message + ": " + reason);
+            LOG.log(Level.DEBUG, message, failure);
+        } catch (RuntimeException brokenHandler) {
+            // The request must work even if the logging of the application fails.
         }
     }
 
     private void createIndex(Deadline deadline) {
         commands.read(commands.named("createIndexes").append("indexes", BsonArray.parse("[" + INDEX + "]")), deadline);
-    }
-
-    /** Empty if the collection does not exist. */
-    private Optional<List<BsonDocument>> indexes(Deadline deadline) {
-        try {
-            return Optional.of(Commands.firstBatch(commands.read(commands.named("listIndexes"), deadline)));
-        } catch (LockBackendException e) {
-            if (Failures.isMissingCollection(e)) {
-                return Optional.empty();
-            }
-            throw e;
-        }
     }
 
     private static BsonDocument key(BsonDocument index) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.MongoException;
 import com.mongodb.MongoSocketException;
@@ -11,11 +12,12 @@ import com.mongodb.client.MongoDatabase;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonDocumentWrapper;
@@ -39,18 +41,18 @@ final class Commands {
 
     private final MongoDatabase database;
     private final String collection;
-    private final Runnable closeClient;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final BackendThreads threads;
+    private final ShortLimits limits;
     private final StoreClock clock = new StoreClock(this);
-    private final ShortLimits limits = new ShortLimits();
     private volatile Deadline idleFrom = Deadline.in(IDLE);
 
-    Commands(MongoDatabase database, String collection, Runnable closeClient) {
+    Commands(MongoDatabase database, String collection, BackendThreads threads) {
         this.database = database.withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
                 .withReadPreference(ReadPreference.primary())
                 .withReadConcern(ReadConcern.DEFAULT);
         this.collection = collection;
-        this.closeClient = closeClient;
+        this.threads = threads;
+        this.limits = new ShortLimits(threads);
     }
 
     /** Begins a command for the collection. */
@@ -60,20 +62,34 @@ final class Commands {
 
     /** Runs a command that changes no lock. */
     BsonDocument read(BsonDocument command, Deadline deadline) {
+        requirePrimary(deadline);
         try {
-            return run(command, deadline);
+            return send(command, deadline);
         } catch (MongoException e) {
             throw Failures.of(e, Outcome.NOT_APPLIED, toString());
+        }
+    }
+
+    /** As {@link #read}, but empty if the server answers with this error. */
+    Optional<BsonDocument> readUnless(int errorCode, BsonDocument command, Deadline deadline) {
+        try {
+            return Optional.of(read(command, deadline));
+        } catch (LockBackendException e) {
+            if (e.getCause() instanceof MongoException cause && Failures.code(cause) == errorCode) {
+                return Optional.empty();
+            }
+            throw e;
         }
     }
 
     /** Runs a command that changes a lock, and returns when a majority has stored the change. */
     BsonDocument write(BsonDocument command, Deadline deadline) {
         clock.addTo(command, deadline);
+        requirePrimary(deadline);
         Majority majority = new Majority();
         BsonDocument reply;
         try {
-            reply = run(command.append("writeConcern", new BsonDocumentWrapper<>("majority", majority)), deadline);
+            reply = send(command.append("writeConcern", new BsonDocumentWrapper<>("majority", majority)), deadline);
         } catch (MongoException e) {
             throw Failures.of(e, majority.giveUp(), toString());
         }
@@ -86,16 +102,11 @@ final class Commands {
         return reply;
     }
 
-    /** Runs a {@code findAndModify}, and returns its document. */
-    LockDocument modify(BsonDocument command, Deadline deadline) {
-        return write(command, deadline).get("value") instanceof BsonDocument found
+    /** Changes one lock, and returns its document as {@link Update#addTo} describes. */
+    LockDocument modify(Update update, Deadline deadline) {
+        return write(update.addTo(named("findAndModify")), deadline).get("value") instanceof BsonDocument found
                 ? new LockDocument(found)
                 : LockDocument.MISSING;
-    }
-
-    /** Begins a {@code findAndModify}, which returns the document as it was before. */
-    BsonDocument findAndModify(Update update) {
-        return update.addTo(named("findAndModify"));
     }
 
     /** Reads locks in the order of their names. Takes a name, or a condition for names. */
@@ -127,14 +138,8 @@ final class Commands {
     }
 
     void requireOpen() {
-        if (closed.get()) {
+        if (threads.isClosed()) {
             throw new IllegalStateException("the backend for " + this + " is closed");
-        }
-    }
-
-    void close() {
-        if (closed.compareAndSet(false, true)) {
-            closeClient.run();
         }
     }
 
@@ -145,25 +150,14 @@ final class Commands {
 
     /** Waits for a primary if none has answered recently. Its failure shows that no lock was changed. */
     void requirePrimary(Deadline deadline) {
-        try {
-            pingIfIdle(deadline);
-        } catch (MongoException e) {
-            throw Failures.of(e, Outcome.NOT_APPLIED, toString());
-        }
-    }
-
-    private BsonDocument run(BsonDocument command, Deadline deadline) {
-        pingIfIdle(deadline);
-        return send(command, deadline);
-    }
-
-    private void pingIfIdle(Deadline deadline) {
         requireOpen();
         if (idleFrom.hasPassed()) {
             try {
                 send(new BsonDocument("ping", new BsonInt32(1)), deadline);
             } catch (MongoSocketException closedWhileIdle) {
                 // The pool does not check idle connections, but it has dropped all of them after this failure.
+            } catch (MongoException e) {
+                throw Failures.of(e, Outcome.NOT_APPLIED, toString());
             }
         }
     }
@@ -184,7 +178,10 @@ final class Commands {
      */
     private static final class Majority implements Encoder<String> {
 
+        @GuardedBy("this")
         private Outcome outcomeOfFailure = Outcome.NOT_APPLIED;
+
+        @GuardedBy("this")
         private boolean isGivenUp;
 
         /** Prevents that the command is sent from now on. */

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.SignalListeners;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.bson.BsonArray;
-import org.bson.BsonObjectId;
 import org.bson.BsonValue;
 
 /**
@@ -20,18 +18,16 @@ final class DelayedSignals {
     private static final long MILLIS_PER_CLIENT = 50;
     private static final long LONGEST_MILLIS = 200;
 
-    private final BsonValue client = new BsonObjectId();
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-mongodb-delays");
     private final Map<String, Object> delayed = new ConcurrentHashMap<>();
+    private final BsonValue client;
     private final SignalListeners listeners;
+    private final BackendThreads threads;
 
-    DelayedSignals(SignalListeners listeners) {
+    /** @param client the id of this client in the lists */
+    DelayedSignals(BsonValue client, SignalListeners listeners, BackendThreads threads) {
+        this.client = client;
         this.listeners = listeners;
-    }
-
-    /** The id of this client in the lists. */
-    BsonValue client() {
-        return client;
+        this.threads = threads;
     }
 
     /** Signals at once if this client is the first one or is not listed. */
@@ -44,17 +40,10 @@ final class DelayedSignals {
         }
         Object release = new Object();
         delayed.put(name, release);
-        long millis = Math.min(ahead * MILLIS_PER_CLIENT, LONGEST_MILLIS);
-        var unused = timer.schedule(() -> signalIfLatest(name, release), millis, TimeUnit.MILLISECONDS);
-    }
-
-    private void signalIfLatest(String name, Object release) {
-        if (delayed.remove(name, release)) {
-            listeners.released(name);
-        }
-    }
-
-    void close() {
-        timer.shutdownNow();
+        threads.after(Duration.ofMillis(Math.min(ahead * MILLIS_PER_CLIENT, LONGEST_MILLIS)), () -> {
+            if (delayed.remove(name, release)) {
+                listeners.released(name);
+            }
+        });
     }
 }

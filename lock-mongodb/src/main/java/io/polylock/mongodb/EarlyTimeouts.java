@@ -4,12 +4,12 @@ package io.polylock.mongodb;
 import com.mongodb.MongoException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -25,7 +25,7 @@ final class EarlyTimeouts {
     private final Duration limit;
     private final Deadline deadline;
     private Optional<LockBackendException> unknown = Optional.empty();
-    private int attempts;
+    private int failures;
 
     private EarlyTimeouts(Duration limit) {
         this.limit = limit;
@@ -34,28 +34,40 @@ final class EarlyTimeouts {
 
     /** The request must have the same answer if it has already been applied. A release does not. */
     static <T> T repeat(Duration limit, Function<Deadline, T> request) {
-        return Futures.resultOf(repeatAsync(limit, deadline -> Futures.of(() -> request.apply(deadline))));
+        EarlyTimeouts timeouts = new EarlyTimeouts(limit);
+        while (true) {
+            try {
+                return request.apply(timeouts.deadline);
+            } catch (LockBackendException e) {
+                timeouts.throwUnlessEarly(e);
+            }
+        }
     }
 
-    /** The same for a request that does not block. The future reports every failure. */
+    /** The same for a request that does not block, and whose future reports every failure. */
     static <T> CompletableFuture<T> repeatAsync(Duration limit, Function<Deadline, CompletableFuture<T>> request) {
         return new EarlyTimeouts(limit).attempt(request);
     }
 
     private <T> CompletableFuture<T> attempt(Function<Deadline, CompletableFuture<T>> request) {
-        attempts++;
-        return Futures.started(() -> request.apply(deadline)).exceptionallyCompose(failure -> {
-            if (!(failure instanceof LockBackendException e)) {
+        return request.apply(deadline).exceptionallyCompose(failure -> {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+            if (!(cause instanceof LockBackendException e)) {
                 return CompletableFuture.failedFuture(failure);
             }
-            if (e.outcome() == Outcome.UNKNOWN) {
-                unknown = Optional.of(e);
-            }
-            boolean isEarly = deadline.remainingNanos() > limit.toNanos() / 4;
-            return isEarly && isEndedByServer(e) && attempts < MOST_ATTEMPTS
-                    ? attempt(request)
-                    : CompletableFuture.failedFuture(unknown.orElse(e));
+            throwUnlessEarly(e);
+            return attempt(request);
         });
+    }
+
+    private void throwUnlessEarly(LockBackendException failure) {
+        if (failure.outcome() == Outcome.UNKNOWN) {
+            unknown = Optional.of(failure);
+        }
+        boolean isEarly = deadline.remainingNanos() > limit.toNanos() / 4;
+        if (!isEarly || !isEndedByServer(failure) || ++failures == MOST_ATTEMPTS) {
+            throw unknown.orElse(failure);
+        }
     }
 
     private static boolean isEndedByServer(Throwable failure) {

@@ -15,11 +15,12 @@ final class Failures {
     /** Ends the message of a write that was sent and not confirmed in time. */
     static final String LAG = "; if the cause is replication lag, raise the manager's answerWithin above that lag";
 
-    private static final int BAD_VALUE = 2;
+    static final int BAD_VALUE = 2;
+    static final int NAMESPACE_NOT_FOUND = 26;
+
     private static final int UNAUTHORIZED = 13;
     private static final int AUTHENTICATION_FAILED = 18;
     private static final int ILLEGAL_OPERATION = 20;
-    private static final int NAMESPACE_NOT_FOUND = 26;
     private static final int DOCUMENT_VALIDATION_FAILURE = 121;
     private static final int COMMAND_NOT_SUPPORTED_ON_VIEW = 166;
     private static final int MECHANISM_UNAVAILABLE = 334;
@@ -65,15 +66,8 @@ final class Failures {
         };
     }
 
-    static boolean isMissingCollection(LockBackendException failure) {
-        return failure.getCause() instanceof MongoException cause && code(cause) == NAMESPACE_NOT_FOUND;
-    }
-
-    static boolean isBadValue(LockBackendException failure) {
-        return failure.getCause() instanceof MongoException cause && code(cause) == BAD_VALUE;
-    }
-
-    private static int code(MongoException failure) {
+    /** The code of the server's error, or 0. */
+    static int code(MongoException failure) {
         Throwable reason = failure instanceof MongoSecurityException ? failure.getCause() : failure;
         return reason instanceof MongoCommandException error ? error.getErrorCode() : 0;
     }

@@ -48,7 +48,7 @@ final class LockDocument {
         return !fields.isEmpty() && !(fields.isDateTime("expires") && fields.isInt64("token"));
     }
 
-    boolean isGroup() {
+    private boolean isGroup() {
         return !readers().isEmpty();
     }
 
@@ -64,7 +64,7 @@ final class LockDocument {
     /** The answer to an acquire request, if this is the document after it. */
     Acquisition acquisition(LockRequest request) {
         if (ownership(request) == Ownership.HELD || hadBriefLease(request)) {
-            return granted();
+            return new Acquisition.Granted(token());
         }
         return contended(
                 request.isRead()
@@ -92,24 +92,25 @@ final class LockDocument {
     }
 
     /** The remaining TTL. Empty if the lock is free or foreign. */
-    Optional<Duration> remaining() {
+    private Optional<Duration> remaining() {
         return isForeign() ? Optional.empty() : until(fields, "expires");
     }
 
     /** Zero if the lock is free, and empty if it is foreign. */
-    Optional<Duration> freeIn() {
+    private Optional<Duration> freeIn() {
         return isForeign() ? Optional.empty() : Optional.of(remaining().orElse(Duration.ZERO));
     }
 
-    Optional<Duration> readersHeldBackFor() {
+    private Optional<Duration> readersHeldBackFor() {
         return until(fields, "heldBackUntil");
     }
 
-    Acquisition granted() {
-        return new Acquisition.Granted(token());
+    /** The answer to a hand-over, if this is the document after it. */
+    Acquisition handover(LockRequest heir) {
+        return ownership(heir) == Ownership.HELD ? new Acquisition.Granted(token()) : contended(remaining());
     }
 
-    Acquisition contended(Optional<Duration> freeIn) {
+    private Acquisition contended(Optional<Duration> freeIn) {
         if (!hasTokens()) {
             throw new LockBackendException(
                     Outcome.REFUSED, "the fencing tokens of lock '" + name() + "' are used up; use another name");

@@ -14,7 +14,7 @@ import org.bson.BsonDocument;
 import org.bson.BsonString;
 
 /** Shows and revokes locks. */
-record MongoInspection(Commands commands, LockCollection locks) implements Inspection {
+record MongoInspection(Commands commands) implements Inspection {
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
@@ -45,7 +45,9 @@ record MongoInspection(Commands commands, LockCollection locks) implements Inspe
 
     @Override
     public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
-        LockDocument before = locks.revoke(name, ownerHint, Deadline.in(answerWithin));
+        BsonDocument variables = new BsonDocument("hint", new BsonString(ownerHint));
+        Update update = new Update(name, Change.REVOKE, Change.Client.NOT_WAITING, variables);
+        LockDocument before = commands.modify(update, Deadline.in(answerWithin));
         if (before.isForeign()) {
             throw new LockBackendException(
                     Outcome.REFUSED,

@@ -2,22 +2,29 @@
 package io.polylock.mongodb;
 
 import com.mongodb.client.MongoDatabase;
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.mongodb.Change.Client;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.bson.BsonDocument;
+import org.bson.BsonInt64;
+import org.bson.BsonString;
 
 /**
  * Locks in a collection of MongoDB 5.0 or newer, with one document for each lock. Each change is one atomic update on the
@@ -29,23 +36,30 @@ import java.util.stream.Stream;
  */
 public final class MongoLockBackend implements LockBackend {
 
+    private final BackendThreads threads = new BackendThreads("polylock-mongodb", LockClock.system());
+    private final Runnable closeClient;
+    private final Duration retention;
     private final Commands commands;
-    private final LockCollection locks;
     private final ChangeStreamSignals signals;
+    private final UpdateQueue acquires;
+    private final UpdateQueue releases;
     private final List<BackendFeature> features;
 
     MongoLockBackend(MongoDatabase database, MongoOptions options, Runnable closeClient) {
-        commands = new Commands(database, options.collection(), closeClient);
-        signals = new ChangeStreamSignals(commands);
-        locks = new LockCollection(commands, options.retention(), signals);
-        Handover handover = this::handOver;
+        this.closeClient = closeClient;
+        retention = options.retention();
+        commands = new Commands(database, options.collection(), threads);
+        signals = new ChangeStreamSignals(commands, threads);
+        Batches batches = new Batches(commands, request -> update(Change.RENEW, request));
+        acquires = new UpdateQueue(commands, threads, new CollectionSetup(commands)::require, batches::acquire);
+        releases = new UpdateQueue(commands, threads, deadline -> {}, batches::release);
         features = List.of(
                 new Fencing() {},
-                handover,
-                locks,
+                (Handover) this::handOver,
+                batches,
                 signals,
-                ReadLeases.of(this, locks::holdBackReaders),
-                new MongoInspection(commands, locks),
+                ReadLeases.of(this, request -> modify(update(Change.HOLD_BACK_READERS, request), request)),
+                new MongoInspection(commands),
                 new MongoAsyncRequests());
     }
 
@@ -67,13 +81,12 @@ public final class MongoLockBackend implements LockBackend {
      * @return a backend that leaves the client open
      */
     public static MongoLockBackend of(MongoDatabase database, MongoOptions options) {
-        requireVersions();
+        requireDriverVersion();
         return new MongoLockBackend(
                 Objects.requireNonNull(database, "database"), Objects.requireNonNull(options, "options"), () -> {});
     }
 
-    static void requireVersions() {
-        ModuleVersions.requireEqual(MongoLockBackend.class);
+    static void requireDriverVersion() {
         if (Stream.of(MongoDatabase.class.getMethods())
                 .noneMatch(method -> method.getName().equals("withTimeout"))) {
             throw new IllegalStateException(
@@ -83,17 +96,19 @@ public final class MongoLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return locks.acquire(request).acquisition(request);
+        Update update = update(Change.ACQUIRE, request);
+        return EarlyTimeouts.repeat(request.answerWithin(), deadline -> acquires.run(update, deadline))
+                .acquisition(request);
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return locks.renew(request).ownership(request);
+        return modify(update(Change.RENEW, request), request).ownership(request);
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return released(request, locks.release(request));
+        return released(request, releases.run(update(Change.RELEASE, request), Deadline.in(request.answerWithin())));
     }
 
     private Ownership released(LockRequest request, LockDocument before) {
@@ -105,8 +120,24 @@ public final class MongoLockBackend implements LockBackend {
     }
 
     private Acquisition handOver(OwnerToken giver, LockRequest heir) {
-        LockDocument lock = locks.handOver(giver, heir);
-        return lock.ownership(heir) == Ownership.HELD ? lock.granted() : lock.contended(lock.remaining());
+        Update update = update(Change.HAND_OVER, heir);
+        update.variables().put("giver", new BsonString(giver.value()));
+        return modify(update, heir).handover(heir);
+    }
+
+    private LockDocument modify(Update update, LockRequest request) {
+        return EarlyTimeouts.repeat(request.answerWithin(), deadline -> commands.modify(update, deadline));
+    }
+
+    private Update update(Change change, LockRequest request) {
+        BsonDocument variables = new BsonDocument()
+                .append("owner", new BsonString(request.owner().value()))
+                .append("label", new BsonString(request.label()))
+                .append("ttl", new BsonInt64(request.ttlMillis()))
+                .append("retention", new BsonInt64(retention.toMillis()))
+                .append("client", signals.client());
+        Client client = signals.isWatched(request.name()) ? Client.WAITING : Client.NOT_WAITING;
+        return new Update(request.name(), change.inMode(request.mode()), client, variables);
     }
 
     @Override
@@ -117,8 +148,8 @@ public final class MongoLockBackend implements LockBackend {
     @Override
     public void close() {
         signals.close();
-        locks.close();
-        commands.close();
+        threads.close();
+        closeClient.run();
     }
 
     @Override
@@ -135,12 +166,15 @@ public final class MongoLockBackend implements LockBackend {
 
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
-            return locks.acquireAsync(request).thenApply(lock -> lock.acquisition(request));
+            Update update = update(Change.ACQUIRE, request);
+            return EarlyTimeouts.repeatAsync(request.answerWithin(), deadline -> acquires.submit(update, deadline))
+                    .thenApply(lock -> lock.acquisition(request));
         }
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            return locks.releaseAsync(request).thenApply(before -> released(request, before));
+            return releases.submit(update(Change.RELEASE, request), Deadline.in(request.answerWithin()))
+                    .thenApply(before -> released(request, before));
         }
     }
 }

@@ -2,12 +2,10 @@
 package io.polylock.mongodb;
 
 import com.mongodb.MongoTimeoutException;
-import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.Futures;
-import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.bson.BsonDocument;
@@ -24,16 +22,25 @@ final class ShortLimits {
     /** Each of these commands occupies a connection of the pool. */
     private static final int MOST_WITHOUT_CALLER = 8;
 
-    private final Executor threads = DaemonThreads.onDemand("polylock-mongodb-short");
+    private final BackendThreads threads;
     private final AtomicInteger withoutCaller = new AtomicInteger();
+
+    ShortLimits(BackendThreads threads) {
+        this.threads = threads;
+    }
 
     /** Passes the limit for the driver to the command. */
     BsonDocument run(Duration limit, Function<Duration, BsonDocument> command) {
         if (limit.compareTo(SHORT) >= 0 || withoutCaller.get() >= MOST_WITHOUT_CALLER) {
             return command.apply(limit);
         }
-        var reply = CompletableFuture.supplyAsync(() -> command.apply(EXTENDED), threads);
-        return Futures.await(reply, LockClock.system(), limit).orElseThrow(() -> {
+        CompletableFuture<BsonDocument> reply;
+        try {
+            reply = CompletableFuture.supplyAsync(() -> command.apply(EXTENDED), threads.pool("short"));
+        } catch (RejectedExecutionException closedOrNoThread) {
+            return command.apply(limit);
+        }
+        return threads.await(reply, limit).orElseThrow(() -> {
             withoutCaller.incrementAndGet();
             var unused = reply.whenComplete((late, failure) -> withoutCaller.decrementAndGet());
             return new MongoTimeoutException("no answer within " + limit.toMillis() + " ms");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
-import io.polylock.LockBackendException;
 import io.polylock.spi.Deadline;
 import java.util.Optional;
 import org.bson.BsonArray;
@@ -47,16 +46,9 @@ final class StoreClock {
     /** A missing database has neither a shard nor a lock. */
     private BsonValue ofShard(Deadline deadline) {
         BsonDocument command = commands.named("aggregate").append("pipeline", FIRST_SHARD);
-        try {
-            return Commands.firstBatch(commands.read(command.append("cursor", new BsonDocument()), deadline)).stream()
-                    .<BsonValue>map(shard -> shard.getDateTime("localTime"))
-                    .findFirst()
-                    .orElse(BsonNull.VALUE);
-        } catch (LockBackendException e) {
-            if (Failures.isMissingCollection(e)) {
-                return BsonNull.VALUE;
-            }
-            throw e;
-        }
+        return commands.readUnless(Failures.NAMESPACE_NOT_FOUND, command.append("cursor", new BsonDocument()), deadline)
+                .flatMap(reply -> Commands.firstBatch(reply).stream().findFirst())
+                .<BsonValue>map(shard -> shard.getDateTime("localTime"))
+                .orElse(BsonNull.VALUE);
     }
 }

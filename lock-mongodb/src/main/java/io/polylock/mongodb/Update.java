@@ -8,6 +8,7 @@ import io.polylock.spi.Ownership;
 import java.util.List;
 import java.util.Map;
 import org.bson.BsonArray;
+import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonString;
 
@@ -16,19 +17,24 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
 
     private static final int BYTES_OF_VARIABLES = 300;
 
-    /** Completes a {@code findAndModify}. */
+    /** Completes a {@code findAndModify}. It returns the document after a change that can grant the lock, and before any other. */
     BsonDocument addTo(BsonDocument command) {
         BsonDocument literals = new BsonDocument(); // here the server would read a text that begins with $ as a field
         variables.forEach((variable, value) -> literals.put(variable, new BsonDocument("$literal", value)));
-        return command.append("query", query())
+        return command.append("query", new BsonDocument("_id", id()))
                 .append("update", pipeline())
+                .append("upsert", BsonBoolean.valueOf(change.isUpsert()))
+                .append("new", BsonBoolean.valueOf(change.isUpsert() || change == Change.HAND_OVER))
                 .append("let", literals)
                 .append("fields", LockDocument.PROJECTION);
     }
 
     /** One statement of the command {@code update}. */
     BsonDocument asStatement() {
-        return new BsonDocument("q", query()).append("u", pipeline()).append("c", variables);
+        return new BsonDocument("q", new BsonDocument("_id", id()))
+                .append("u", pipeline())
+                .append("c", variables)
+                .append("upsert", BsonBoolean.valueOf(change.isUpsert()));
     }
 
     /** Estimates the size of {@link #asStatement}. */
@@ -53,9 +59,5 @@ record Update(LockName name, Change change, Change.Client client, BsonDocument v
 
     private BsonArray pipeline() {
         return new BsonArray(List.of(change.stage(client)));
-    }
-
-    private BsonDocument query() {
-        return new BsonDocument("_id", id());
     }
 }

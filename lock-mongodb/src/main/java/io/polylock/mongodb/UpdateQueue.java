@@ -3,7 +3,6 @@ package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
@@ -11,30 +10,32 @@ import io.polylock.spi.support.RequestQueue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
-/** Sends updates of one kind: alone while few are under way, and otherwise in batches. Thread-safe. */
+/**
+ * Sends updates of one kind: alone while few are under way, and otherwise in batches, which leave the pool of the driver to renewals and
+ * the application. Thread-safe.
+ */
 final class UpdateQueue {
 
     private static final int CONNECTIONS = 8;
 
     private final Commands commands;
+    private final Consumer<Deadline> prepare;
     private final Sender sender;
     private final RequestQueue<Update, LockDocument> queue;
 
-    /** The commands for one kind of update. */
+    /** Sends several updates together. */
     interface Sender {
 
-        /** Runs before the updates are written, so its failure has changed no lock. */
-        default void prepare(Deadline deadline) {}
-
-        LockDocument sendAlone(Update update, Deadline deadline);
-
         /** Returns the documents by their names. */
-        Map<String, LockDocument> sendTogether(List<BatchedRequest<Update, LockDocument>> batch);
+        Map<String, LockDocument> send(List<BatchedRequest<Update, LockDocument>> batch);
     }
 
-    UpdateQueue(Commands commands, Sender sender, BackendThreads threads) {
+    /** @param prepare runs before updates are written, so its failure has changed no lock */
+    UpdateQueue(Commands commands, BackendThreads threads, Consumer<Deadline> prepare, Sender sender) {
         this.commands = commands;
+        this.prepare = prepare;
         this.sender = sender;
         var pool = new RequestQueue.Pool(
                 threads,
@@ -42,19 +43,18 @@ final class UpdateQueue {
                 commands::toString,
                 () -> new LockBackendException(
                         Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time" + Failures.LAG));
-
         this.queue = new RequestQueue<>(pool, CONNECTIONS, Update::bytes, this::send);
     }
 
     LockDocument run(Update update, Deadline deadline) {
         commands.requireOpen();
-        sender.prepare(deadline);
-        return queue.call(update, deadline, alone -> alone.answered(sender.sendAlone(update, deadline)));
+        prepare.accept(deadline);
+        return queue.call(update, deadline, alone -> alone.answered(commands.modify(update, deadline)));
     }
 
     /** Does not block. The future reports every failure. */
     CompletableFuture<LockDocument> submit(Update update, Deadline deadline) {
-        return Futures.started(() -> {
+        return CompletableFuture.allOf().thenCompose(now -> {
             commands.requireOpen();
             return queue.submit(update, deadline);
         });
@@ -64,7 +64,7 @@ final class UpdateQueue {
         Deadline deadline = BatchedRequest.latestDeadline(batch);
         try { // before the claim, after which a request that runs out of time has an unknown outcome
             commands.requirePrimary(deadline);
-            sender.prepare(deadline);
+            prepare.accept(deadline);
         } catch (LockBackendException e) {
             batch.forEach(each -> each.batchFailed(e));
             return;
@@ -73,9 +73,9 @@ final class UpdateQueue {
         try {
             if (claimed.size() == 1) { // one command instead of a write and a read
                 var only = claimed.get(0);
-                only.answered(sender.sendAlone(only.content(), only.deadline()));
+                only.answered(commands.modify(only.content(), only.deadline()));
             } else if (claimed.size() > 1) {
-                Map<String, LockDocument> found = sender.sendTogether(claimed);
+                Map<String, LockDocument> found = sender.send(claimed);
                 claimed.forEach(each -> each.answered(each.content().documentIn(found)));
             }
         } catch (LockBackendException e) {

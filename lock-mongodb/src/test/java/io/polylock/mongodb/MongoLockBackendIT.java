@@ -11,7 +11,6 @@ import com.mongodb.client.ClientSession;
 import io.polylock.Lease;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.internal.support.Futures;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
@@ -30,14 +29,20 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+import java.util.logging.StreamHandler;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
 import org.bson.Document;
@@ -317,6 +322,29 @@ class MongoLockBackendIT {
     }
 
     @Test
+    void aLogHandlerThatThrowsFailsNoRequest() {
+        mongo.run("{create: 'polylock'}");
+        mongo.failNext("createIndexes", "errorCode: 50");
+        List<String> logged = new CopyOnWriteArrayList<>();
+        Handler broken = new StreamHandler() {
+            @Override
+            public synchronized void publish(LogRecord line) {
+                logged.add(line.getMessage());
+                throw new IllegalStateException("the log is full");
+            }
+        };
+        Logger logger = Logger.getLogger("io.polylock");
+        logger.addHandler(broken);
+        try {
+            token(backend.tryAcquire(request("a")));
+        } finally {
+            logger.removeHandler(broken);
+        }
+
+        assertThat(logged).anyMatch(line -> line.contains("until you create the index"));
+    }
+
+    @Test
     void failedSetupChangesNoLockAndIsRepeated() {
         mongo.failNext("createIndexes", "closeConnection: true");
 
@@ -475,8 +503,9 @@ class MongoLockBackendIT {
     }
 
     private static <T> T answer(CompletionStage<T> stage) {
-        return Futures.await(stage.toCompletableFuture(), LockClock.system(), PATIENCE)
-                .orElseThrow();
+        try (BackendThreads threads = new BackendThreads("test", LockClock.system())) {
+            return threads.await(stage.toCompletableFuture(), PATIENCE).orElseThrow();
+        }
     }
 
     private Inspection inspection() {

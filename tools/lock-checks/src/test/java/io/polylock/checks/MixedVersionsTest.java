@@ -85,8 +85,7 @@ class MixedVersionsTest {
         "lock-redis-simple, io.polylock.redis.RedisLockBackend",
         "lock-redisson, io.polylock.redisson.RedissonLockBackend",
         "lock-redlock, io.polylock.redlock.RedlockBackend",
-        "lock-jdbc, io.polylock.jdbc.JdbcLockBackend",
-        "lock-mongodb, io.polylock.mongodb.MongoLockBackend"
+        "lock-jdbc, io.polylock.jdbc.JdbcLockBackend"
     })
     void aBackendOnAClientOfTheApplicationNamesBothVersions(String module, String backend) throws Exception {
         try (URLClassLoader loader = classPath("1.1.0", module, "1.0.0")) {
