@@ -13,8 +13,11 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import io.polylock.servers.testing.Eventually;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.reflect.RecordComponent;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,28 +33,36 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the code in the README compiles, and that the CI script runs its commands. */
 class ReadmeTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
 
-    private record Ledger(List<String> lines) {
-        void append(String entry, long token) {
-            lines.add(token + " " + entry);
-        }
-    }
+    @Test
+    void theExampleOfTheReadmeCompilesWithItsOwnImports(@TempDir Path directory) throws Exception {
+        Path source = Files.write(directory.resolve("Example.java"), written("README.md", "readme"));
+        Path api = Path.of(LockManager.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
+        ByteArrayOutputStream messages = new ByteArrayOutputStream();
 
-    /** Must be equal to the code in the README. */
-    static void useIt(Ledger ledger, String entry) throws InterruptedException {
-        // snippet: readme
-        try (LockManager locks = LockManager.open("redis://localhost:6379")) {
-            try (Lease lease = locks.lock("orders/42").acquire(Duration.ofSeconds(5))) { // waits for at most 5 s
-                ledger.append(entry, lease.fencingToken().orElseThrow());
-            } // releases the lock
-        }
-        // end
+        int exitCode = ToolProvider.getSystemJavaCompiler()
+                .run(
+                        InputStream.nullInputStream(),
+                        messages,
+                        messages,
+                        "-proc:none",
+                        "-classpath",
+                        api.toString(),
+                        source.toString());
+
+        assertThat(exitCode).as(messages.toString(Charset.defaultCharset())).isZero();
     }
 
     @Test
@@ -134,8 +145,7 @@ class ReadmeTest {
     }
 
     @Test
-    void theCodeInTheReadmeIsTheCodeThatCompiles() throws IOException {
-        assertThat(written("README.md", "readme")).isEqualTo(compiled("readme"));
+    void theCodeInTheManualIsTheCodeThatCompiles() throws IOException {
         assertThat(written("docs/usage.md", "virtual")).isEqualTo(compiled("virtual"));
         assertThat(written("docs/usage.md", "lost")).isEqualTo(compiled("lost"));
         assertThat(written("docs/observing.md", "observing")).isEqualTo(compiled("observing"));
