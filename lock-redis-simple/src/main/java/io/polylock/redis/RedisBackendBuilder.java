@@ -2,9 +2,9 @@
 package io.polylock.redis;
 
 import io.polylock.internal.support.redis.SharedRenewals;
+import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
-import io.polylock.redis.internal.cluster.ClusterSharding;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
 import io.polylock.redis.internal.cluster.ClusterTopology;
 import io.polylock.redis.internal.connection.ConnectionPool;
@@ -14,6 +14,7 @@ import io.polylock.redis.internal.connection.JedisConnectionPool;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.JedisScriptExecutor;
+import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.ReplicaAcknowledgement;
 import io.polylock.redis.internal.execution.ScriptExecutor;
@@ -27,24 +28,31 @@ import io.polylock.redis.internal.feature.RedisQuorumMember;
 import io.polylock.redis.internal.feature.RedisSplitPhase;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.sentinel.MasterLocator;
+import io.polylock.redis.internal.sentinel.SentinelClient;
 import io.polylock.redis.internal.sentinel.SentinelConnectionPool;
 import io.polylock.redis.internal.signal.JedisSubscriberTransport;
 import io.polylock.redis.internal.signal.PooledSubscriberTransport;
 import io.polylock.redis.internal.signal.RedisReleaseSignals;
+import io.polylock.redis.internal.signal.SignalContext;
 import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.redis.internal.signal.SubscriberTransport;
 import io.polylock.spi.BackendFeature;
+import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ResendingClient;
+import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import javax.net.ssl.SSLSocketFactory;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.MultiDbClient;
@@ -62,23 +70,13 @@ import redis.clients.jedis.util.Pool;
  * @param subscribers creates the subscriber, or is empty if the backend has no release signals
  */
 record RedisBackendBuilder(
+        BackendThreads threads,
         ScriptExecutor executor,
         DeploymentMode deployment,
-        Access access,
-        RedisOptions options,
+        String prefix,
         Retention retention,
         String name,
-        Optional<SignalSubscriber.Factory> subscribers) {
-
-    /** The owner of the connections. */
-    enum Access {
-        /** The backend opens its own connections. */
-        OWN_CONNECTIONS,
-        /** Each request borrows a connection from the pool of the application's client. */
-        CLIENT_POOL,
-        /** Requests go through the public methods of the application's client, which may send them twice. */
-        CLIENT
-    }
+        Optional<Function<SignalContext, SignalSubscriber>> subscribers) {
 
     /** {@link JedisScriptExecutor} counts the copies of a request. */
     private record GuardedResending() implements ResendingClient {
@@ -89,65 +87,65 @@ record RedisBackendBuilder(
         }
     }
 
-    static RedisBackendBuilder forUrl(RedisUrl url) {
-        String scheme = url.settings().scheme() + url.deployment().suffix() + "://";
-        String hosts = url.hosts().stream().map(Host::toString).collect(Collectors.joining(","));
-        int database = url.settings().handshake().database();
+    static RedisBackendBuilder forUrl(BackendUrl given, Optional<SSLSocketFactory> sockets, RedisUrl.Logins logins) {
+        BackendThreads threads = newThreads();
+        RedisUrl url = new RedisUrl(given, sockets, logins, threads);
+        Function<Host, DirectConnectionPool> pools = address -> new DirectConnectionPool(address, url.settings());
+        Function<Host, DirectConnectionPool> subscriberPools =
+                address -> new DirectConnectionPool(address, url.settings().withPool(1));
         return switch (url.deployment()) {
-            case SINGLE_SERVER -> forServer(url, scheme + hosts + "/" + database);
-            case SENTINEL -> forSentinels(url, scheme + hosts + "/" + url.service() + "/" + database);
-            case CLUSTER -> forCluster(url, scheme + hosts);
+            case SINGLE_SERVER -> {
+                Host server = url.hosts().get(0);
+                yield forMaster(threads, url, pools.apply(server), subscriberPools.apply(server));
+            }
+            case SENTINEL -> {
+                ConnectionSettings settings = url.sentinelSettings();
+                MasterLocator locator = new MasterLocator(
+                        threads,
+                        url.hosts(),
+                        url.service(),
+                        address -> new SentinelClient(address, url.service(), settings));
+                yield forMaster(
+                        threads,
+                        url,
+                        new SentinelConnectionPool(locator, pools),
+                        new SentinelConnectionPool(locator, subscriberPools));
+            }
+            case CLUSTER -> {
+                ClusterTopology topology = new ClusterTopology(
+                        threads,
+                        url.hosts(),
+                        pools.andThen(
+                                pool -> executor(threads, pool, url.settings().pool(), url.options())));
+                yield of(
+                        threads,
+                        url,
+                        new ClusterScriptExecutor(threads, topology),
+                        context -> new ClusterSignalSubscriber(topology, subscriberPools::apply, context));
+            }
         };
     }
 
-    private static RedisBackendBuilder forServer(RedisUrl url, String name) {
-        Host address = url.hosts().get(0);
-        return withOwnConnections(
-                url,
-                name,
-                new DirectConnectionPool(address, url.settings()),
-                new DirectConnectionPool(address, url.settings().withPool(1)));
+    private static RedisBackendBuilder forMaster(
+            BackendThreads threads, RedisUrl url, ConnectionPool pool, ConnectionPool subscriberPool) {
+        ScriptExecutor executor = executor(threads, pool, url.settings().pool(), url.options());
+        SubscriberTransport transport = new PooledSubscriberTransport(subscriberPool);
+        return of(threads, url, executor, context -> new SubscriberConnection(transport, context));
     }
 
-    private static RedisBackendBuilder forSentinels(RedisUrl url, String name) {
-        MasterLocator locator = new MasterLocator(url.hosts(), url.service(), url.sentinelSettings());
-        ConnectionSettings subscriberSettings = url.settings().withPool(1);
-        return withOwnConnections(
-                url,
-                name,
-                new SentinelConnectionPool(locator, address -> new DirectConnectionPool(address, url.settings())),
-                new SentinelConnectionPool(locator, address -> new DirectConnectionPool(address, subscriberSettings)));
-    }
-
-    private static RedisBackendBuilder withOwnConnections(
-            RedisUrl url, String name, ConnectionPool pool, ConnectionPool subscriberPool) {
+    private static RedisBackendBuilder of(
+            BackendThreads threads,
+            RedisUrl url,
+            ScriptExecutor executor,
+            Function<SignalContext, SignalSubscriber> subscribers) {
         return new RedisBackendBuilder(
-                executor(pool, url.settings().pool(), url.options()),
+                threads,
+                executor,
                 url.deployment(),
-                Access.OWN_CONNECTIONS,
-                url.options(),
+                url.options().prefix(),
                 url.retention(),
-                name,
-                Optional.of(SubscriberConnection.factory(new PooledSubscriberTransport(subscriberPool))));
-    }
-
-    private static RedisBackendBuilder forCluster(RedisUrl url, String name) {
-        ConnectionSettings subscriberSettings = url.settings().withPool(1);
-        ClusterTopology topology = new ClusterTopology(
-                url.hosts(),
-                address -> executor(
-                        new DirectConnectionPool(address, url.settings()),
-                        url.settings().pool(),
-                        url.options()));
-        return new RedisBackendBuilder(
-                new ClusterScriptExecutor(topology),
-                url.deployment(),
-                Access.OWN_CONNECTIONS,
-                url.options(),
-                url.retention(),
-                name,
-                Optional.of(ClusterSignalSubscriber.factory(
-                        topology, address -> new DirectConnectionPool(address, subscriberSettings))));
+                url.name(),
+                Optional.of(subscribers));
     }
 
     static RedisBackendBuilder forClient(UnifiedJedis client, RedisOptions options) {
@@ -157,15 +155,16 @@ record RedisBackendBuilder(
             throw new IllegalArgumentException("replicas can acknowledge a write only on its own connection, which a "
                     + client.getClass().getSimpleName() + " does not provide: use a RedisClient, or a URL");
         }
+        BackendThreads threads = newThreads();
+        ScriptExecutor executor = pool.isPresent()
+                ? executor(
+                        threads,
+                        new JedisConnectionPool(threads, pool.get()),
+                        pool.get().getMaxTotal(),
+                        options)
+                : new JedisScriptExecutor(threads, client);
         return new RedisBackendBuilder(
-                pool.<ScriptExecutor>map(each -> executor(new JedisConnectionPool(each), each.getMaxTotal(), options))
-                        .orElseGet(() -> new JedisScriptExecutor(client)),
-                deploymentOf(client),
-                pool.isPresent() ? Access.CLIENT_POOL : Access.CLIENT,
-                options,
-                Retention.DEFAULT,
-                name,
-                Optional.empty());
+                threads, executor, deploymentOf(client), options.prefix(), Retention.DEFAULT, name, Optional.empty());
     }
 
     /** The same backend with release signals, which a second client receives. */
@@ -174,32 +173,21 @@ record RedisBackendBuilder(
             throw new IllegalArgumentException("release signals need a client of one server, not of a cluster");
         }
         SubscriberTransport transport = poolOf(subscriberClient)
-                .<SubscriberTransport>map(pool -> new PooledSubscriberTransport(new JedisConnectionPool(pool)))
+                .<SubscriberTransport>map(pool -> new PooledSubscriberTransport(new JedisConnectionPool(threads, pool)))
                 .orElseGet(() -> new JedisSubscriberTransport(subscriberClient));
-        return new RedisBackendBuilder(
-                executor,
-                deployment,
-                access,
-                options,
-                retention,
-                name,
-                Optional.of(SubscriberConnection.factory(transport)));
+        Function<SignalContext, SignalSubscriber> factory = context -> new SubscriberConnection(transport, context);
+        return new RedisBackendBuilder(threads, executor, deployment, prefix, retention, name, Optional.of(factory));
     }
 
     RedisBackendBuilder withRetention(Retention newRetention) {
-        return new RedisBackendBuilder(executor, deployment, access, options, newRetention, name, subscribers);
+        return new RedisBackendBuilder(threads, executor, deployment, prefix, newRetention, name, subscribers);
     }
 
-    RedisLockBackend build() {
-        RedisKeys keys = new RedisKeys(options.prefix(), retention);
-        ClosableScriptExecutor closable = new ClosableScriptExecutor(executor, name);
-        Optional<RedisReleaseSignals> signals =
-                subscribers.map(factory -> new RedisReleaseSignals(keys, closable, factory));
-        RedisOperations operations = operations(keys, signals);
-        return new RedisLockBackend(this, operations, closable, signals, features(keys, operations, closable, signals));
+    Optional<RedisReleaseSignals> signals(ClosableScriptExecutor closable) {
+        return subscribers.map(factory -> new RedisReleaseSignals(threads, keys(), closable, factory));
     }
 
-    private RedisOperations operations(RedisKeys keys, Optional<RedisReleaseSignals> signals) {
+    RedisOperations operations(Optional<RedisReleaseSignals> signals) {
         boolean cluster = deployment == DeploymentMode.CLUSTER;
         OneTimeMessage polling = new OneTimeMessage(
                 Level.INFO,
@@ -212,18 +200,19 @@ record RedisBackendBuilder(
                 "releases of locks on " + name + " wake no waiting manager: this user may not "
                         + (cluster ? "SPUBLISH, or before Redis 7 PUBLISH," : "PUBLISH")
                         + " to the channels polylock:*");
-        return new RedisOperations(keys, signals, polling, publishForbidden);
+        return new RedisOperations(keys(), signals, polling, publishForbidden);
     }
 
-    private List<BackendFeature> features(
-            RedisKeys keys,
+    List<BackendFeature> features(
+            LockBackend backend,
             RedisOperations operations,
             ClosableScriptExecutor closable,
             Optional<RedisReleaseSignals> signals) {
+        RedisKeys keys = keys();
         List<BackendFeature> features = new ArrayList<>();
         features.add(new RedisHandover(operations, closable));
         features.add(
-                access == Access.CLIENT
+                executor instanceof JedisScriptExecutor
                         ? new GuardedResending()
                         : new SharedRenewals(
                                 () -> deployment == DeploymentMode.CLUSTER,
@@ -232,33 +221,40 @@ record RedisBackendBuilder(
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {
             features.add(new ClusterInspection(keys, cluster, closable));
-            features.add(ClusterSharding.of(keys, cluster));
+            features.add(cluster.sharding(keys));
         } else if (deployment != DeploymentMode.CLUSTER) {
             features.add(new RedisInspection(keys, closable));
         } else if (executor instanceof JedisScriptExecutor through) {
-            features.add(ClusterSharding.ofClient(keys, () -> nodesOf(through.client())));
+            features.add(new ClientSlots(threads, keys, () -> nodesOf(through.client())));
         }
         if (deployment == DeploymentMode.SINGLE_SERVER) {
             // a quorum must not count a replica that became the master, because it may have lost locks
             features.add(new RedisQuorumMember(operations, closable));
         }
-        return features;
-    }
-
-    /** The features that need the finished backend. */
-    List<BackendFeature> asyncFeatures(
-            LockBackend backend, RedisOperations operations, ClosableScriptExecutor closable) {
-        if (!(executor instanceof AsyncScriptExecutor async)) {
-            return List.of();
+        if (executor instanceof AsyncScriptExecutor async) {
+            RedisAsyncRequests requests = new RedisAsyncRequests(backend, operations, async, closable);
+            features.add(requests);
+            if (deployment == DeploymentMode.SINGLE_SERVER) {
+                features.addAll(List.of(new RedisAsyncQuorumMember(requests), new RedisSplitPhase(requests)));
+            }
         }
-        RedisAsyncRequests requests = new RedisAsyncRequests(backend, operations, async, closable);
-        return deployment == DeploymentMode.SINGLE_SERVER
-                ? List.of(requests, new RedisAsyncQuorumMember(requests), new RedisSplitPhase(requests))
-                : List.of(requests);
+        features.add(ReadLeases.of(
+                backend, request -> operations.holdBackReaders(request).run(closable)));
+        return List.copyOf(features);
     }
 
-    private static PooledScriptExecutor executor(ConnectionPool pool, int connections, RedisOptions options) {
+    private RedisKeys keys() {
+        return new RedisKeys(prefix, retention);
+    }
+
+    private static BackendThreads newThreads() {
+        return new BackendThreads("polylock-redis", LockClock.system());
+    }
+
+    private static NodeExecutor executor(
+            BackendThreads threads, ConnectionPool pool, int connections, RedisOptions options) {
         return new PooledScriptExecutor(
+                threads,
                 pool,
                 connections,
                 options.replicas() == 0

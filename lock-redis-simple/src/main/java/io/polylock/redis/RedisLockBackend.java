@@ -11,11 +11,9 @@ import io.polylock.spi.BackendFeature;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ResendingClient;
 import io.polylock.spi.support.Retention;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,21 +37,12 @@ public final class RedisLockBackend implements LockBackend {
     private final Optional<RedisReleaseSignals> signals;
     private final List<BackendFeature> features;
 
-    RedisLockBackend(
-            RedisBackendBuilder builder,
-            RedisOperations operations,
-            ClosableScriptExecutor executor,
-            Optional<RedisReleaseSignals> signals,
-            List<BackendFeature> features) {
+    RedisLockBackend(RedisBackendBuilder builder) {
         this.builder = builder;
-        this.operations = operations;
-        this.executor = executor;
-        this.signals = signals;
-        List<BackendFeature> all = new ArrayList<>(features);
-        all.addAll(builder.asyncFeatures(this, operations, executor));
-        all.add(ReadLeases.of(
-                this, request -> operations.holdBackReaders(request).run(executor)));
-        this.features = List.copyOf(all);
+        this.executor = new ClosableScriptExecutor(builder.executor(), builder.name());
+        this.signals = builder.signals(executor);
+        this.operations = builder.operations(signals);
+        this.features = builder.features(this, operations, executor, signals);
     }
 
     /**
@@ -78,8 +67,7 @@ public final class RedisLockBackend implements LockBackend {
         ModuleVersions.requireEqual(RedisLockBackend.class);
         Objects.requireNonNull(client, "client");
         Objects.requireNonNull(options, "options");
-        return JedisVersion.require(
-                () -> RedisBackendBuilder.forClient(client, options).build());
+        return JedisVersion.require(() -> new RedisLockBackend(RedisBackendBuilder.forClient(client, options)));
     }
 
     /**
@@ -94,7 +82,7 @@ public final class RedisLockBackend implements LockBackend {
      */
     public RedisLockBackend withSignals(UnifiedJedis listener) {
         Objects.requireNonNull(listener, "listener");
-        return builder.withSignals(listener).build();
+        return new RedisLockBackend(builder.withSignals(listener));
     }
 
     /**
@@ -106,7 +94,7 @@ public final class RedisLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedisLockBackend withRetention(Duration retention) {
-        return builder.withRetention(new Retention(retention)).build();
+        return new RedisLockBackend(builder.withRetention(new Retention(retention)));
     }
 
     @Override
@@ -133,6 +121,7 @@ public final class RedisLockBackend implements LockBackend {
     public void close() {
         signals.ifPresent(RedisReleaseSignals::close);
         executor.close();
+        builder.threads().close();
     }
 
     @Override

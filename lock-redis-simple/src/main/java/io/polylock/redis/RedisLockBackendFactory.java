@@ -73,8 +73,8 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
-        return JedisVersion.require(() -> RedisBackendBuilder.forUrl(new RedisUrl(url, Optional.empty(), logins))
-                .build());
+        return JedisVersion.require(
+                () -> new RedisLockBackend(RedisBackendBuilder.forUrl(url, Optional.empty(), logins)));
     }
 
     /**
@@ -85,7 +85,7 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
      * @throws IllegalArgumentException if the URL is invalid, has no TLS, or names a store
      */
     public LockBackend open(BackendUrl url, SSLSocketFactory sockets) {
-        return JedisVersion.require(() -> RedisBackendBuilder.forUrl(new RedisUrl(url, Optional.of(sockets), logins))
-                .build());
+        return JedisVersion.require(
+                () -> new RedisLockBackend(RedisBackendBuilder.forUrl(url, Optional.of(sockets), logins)));
     }
 }

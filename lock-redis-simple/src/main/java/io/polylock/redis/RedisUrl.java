@@ -7,6 +7,8 @@ import io.polylock.redis.internal.connection.CredentialsSource;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.BackendUrl.Host;
+import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.HashSet;
@@ -29,10 +31,11 @@ final class RedisUrl {
     private static final Set<String> SENTINEL_OPTIONS = Set.of("sentinelUser", "sentinelPassword");
 
     private final BackendUrl url;
+    private final BackendThreads threads;
     private final Logins logins;
     private final UrlOptions given;
     private final DeploymentMode deployment;
-    private final List<BackendUrl.Host> hosts;
+    private final List<Host> hosts;
     private final String service;
     private final RedisOptions options;
     private final Retention retention;
@@ -49,8 +52,9 @@ final class RedisUrl {
      *
      * @throws IllegalArgumentException if it breaks a rule; the message says which, and shows no password
      */
-    RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, Logins logins) {
+    RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, Logins logins, BackendThreads threads) {
         this.url = url;
+        this.threads = threads;
         this.logins = logins;
         this.given = new UrlOptions(url);
         this.deployment = DeploymentMode.of(url.scheme());
@@ -80,17 +84,12 @@ final class RedisUrl {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Parses a URL that has all settings itself. */
-    static RedisUrl of(BackendUrl url) {
-        return new RedisUrl(url, Optional.empty(), Logins.NONE);
-    }
-
     DeploymentMode deployment() {
         return deployment;
     }
 
     /** The servers or sentinels, each with its port. Exactly one in {@link DeploymentMode#SINGLE_SERVER}. */
-    List<BackendUrl.Host> hosts() {
+    List<Host> hosts() {
         return hosts;
     }
 
@@ -104,15 +103,15 @@ final class RedisUrl {
         return settings;
     }
 
-    /** The settings for connections to the sentinels. */
+    /** The settings for connections to the sentinels. The watch of each one may also ask all others. */
     ConnectionSettings sentinelSettings() {
         Handshake handshake = new Handshake(
                 given.text("sentinelUser"),
                 given.text("sentinelPassword"),
                 0,
                 given.clientName(),
-                logins.sentinels().map(CredentialsSource::new));
-        return new ConnectionSettings(handshake, 1, settings.connectTimeout(), settings.tls());
+                logins.sentinels().map(provider -> new CredentialsSource(threads, provider)));
+        return new ConnectionSettings(handshake, hosts.size(), settings.connectTimeout(), settings.tls());
     }
 
     RedisOptions options() {
@@ -121,6 +120,17 @@ final class RedisUrl {
 
     Retention retention() {
         return retention;
+    }
+
+    /** The name of the backend in messages. It has neither logins nor options. */
+    String name() {
+        String servers = (isEncrypted() ? "rediss" : "redis") + deployment.suffix() + "://"
+                + hosts.stream().map(Host::toString).collect(Collectors.joining(","));
+        return switch (deployment) {
+            case SINGLE_SERVER -> servers + "/" + database();
+            case SENTINEL -> servers + "/" + service + "/" + database();
+            case CLUSTER -> servers;
+        };
     }
 
     private String form() {
@@ -135,7 +145,7 @@ final class RedisUrl {
         return new IllegalArgumentException("a " + url.scheme() + " URL must be " + form());
     }
 
-    private List<BackendUrl.Host> readHosts() {
+    private List<Host> readHosts() {
         if (url.hosts().isEmpty()) {
             throw misformed();
         }
@@ -145,8 +155,7 @@ final class RedisUrl {
                     + "+cluster) or a quorum: " + url);
         }
         return url.hosts().stream()
-                .map(host -> new BackendUrl.Host(
-                        host.name(), OptionalInt.of(host.port().orElse(deployment.defaultPort()))))
+                .map(host -> new Host(host.name(), OptionalInt.of(host.port().orElse(deployment.defaultPort()))))
                 .toList();
     }
 
@@ -192,7 +201,7 @@ final class RedisUrl {
                 url.password(),
                 database(),
                 given.clientName(),
-                logins.servers().map(CredentialsSource::new));
+                logins.servers().map(provider -> new CredentialsSource(threads, provider)));
     }
 
     private void requirePasswordOf(Optional<String> user, Optional<String> password, String rule) {

@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -201,11 +200,11 @@ class AsyncRequestsIT {
 
     private static boolean aSenderWaitsForAConnection() {
         return Thread.getAllStackTraces().entrySet().stream()
-                .filter(each -> each.getKey().getName().equals("polylock-redis-sender"))
+                .filter(each -> each.getKey().getName().startsWith("polylock-redis-sender-"))
                 .map(Map.Entry::getValue)
                 .filter(frames -> frames.length > 0 && frames[0].getMethodName().equals("park"))
                 .flatMap(Stream::of)
-                .anyMatch(frame -> frame.getClassName().equals(Semaphore.class.getName()));
+                .anyMatch(frame -> frame.getMethodName().equals("awaitTurn"));
     }
 
     private static List<CompletionStage<Acquisition>> flood(LockBackend backend, int count) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.sentinel.MasterLocator;
+import io.polylock.redis.internal.sentinel.SentinelClient;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
@@ -20,9 +21,13 @@ class MasterLocatorTest {
     @Test
     void aMasterStaysSuspectedUntilASentinelAnswers() {
         try (FakeServer sentinel = FakeServer.replyingWith(ADDRESS + CONFIGURATION)) {
-            RedisUrl url =
-                    RedisUrl.of(BackendUrl.parse(sentinel.url("").replace("redis:", "redis+sentinel:") + "/orders"));
-            MasterLocator locator = new MasterLocator(url.hosts(), url.service(), url.sentinelSettings());
+            BackendParts parts = new BackendParts(sentinel.url("").replace("redis:", "redis+sentinel:") + "/orders");
+            RedisUrl url = parts.url;
+            MasterLocator locator = new MasterLocator(
+                    parts.threads,
+                    url.hosts(),
+                    url.service(),
+                    address -> new SentinelClient(address, url.service(), url.sentinelSettings()));
             BackendUrl.Host master = locator.master(Deadline.in(ANSWER_WITHIN));
             locator.suspect(master);
 
@@ -33,6 +38,7 @@ class MasterLocatorTest {
             }
             assertThat(locator.master(Deadline.in(ANSWER_WITHIN))).isEqualTo(master);
             locator.close();
+            parts.close();
         }
     }
 }

@@ -11,13 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
 import io.polylock.redis.internal.cluster.ClusterTopology;
-import io.polylock.redis.internal.connection.DirectConnectionPool;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.signal.SignalSubscriber;
-import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServer;
@@ -36,7 +32,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.stream.Stream;
@@ -172,25 +167,13 @@ class RedisClusterAclIT {
 
     /** Subscribes to a channel and waits until it is ended as unused. */
     private static void subscribeAndUnsubscribe() {
-        RedisUrl url = url();
-        ClusterTopology topology = new ClusterTopology(
-                url.hosts(),
-                address -> new PooledScriptExecutor(
-                        new DirectConnectionPool(address, url.settings()), 1, Optional.empty()));
-        ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
-        try (topology;
-                SignalSubscriber subscriber = ClusterSignalSubscriber.factory(
-                                topology,
-                                address -> new DirectConnectionPool(
-                                        address, url.settings().withPool(1)),
-                                SubscriberConnection.Timeouts.DEFAULT,
-                                Duration.ofMillis(10))
-                        .create("polylock:test", scheduler, new IgnoringListener())) {
+        try (BackendParts parts = new BackendParts(withUser());
+                ClusterTopology topology = parts.topology(node -> node);
+                SignalSubscriber subscriber =
+                        parts.subscriber(topology, Duration.ofMillis(10), new IgnoringListener())) {
             subscriber.subscribe(KEY, Deadline.in(HastyRequests.ANSWER_WITHIN));
             until(LONG, () -> ask(Command.CLIENT, "LIST", "TYPE", "pubsub").stream()
                     .allMatch(list -> ReplyValues.text(list).isBlank()));
-        } finally {
-            scheduler.shutdownNow();
         }
     }
 
@@ -232,10 +215,6 @@ class RedisClusterAclIT {
 
     private static LockBackend open() {
         return new RedisLockBackendFactory().open(BackendUrl.parse(withUser()));
-    }
-
-    private static RedisUrl url() {
-        return RedisUrl.of(BackendUrl.parse(withUser()));
     }
 
     private static String withUser() {

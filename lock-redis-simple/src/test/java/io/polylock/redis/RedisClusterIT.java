@@ -16,8 +16,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
 import io.polylock.redis.internal.cluster.ClusterTopology;
-import io.polylock.redis.internal.connection.DirectConnectionPool;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.RedisKeysTest;
@@ -484,22 +482,15 @@ class RedisClusterIT {
     void doesNotRepeatARequestWithAnUnknownOutcome() {
         Map<Integer, ServerProxy> proxies =
                 cluster.masters().stream().collect(Collectors.toMap(RedisServer::port, ServerProxy::to));
-        RedisUrl url = RedisUrl.of(BackendUrl.parse(cluster.url()));
-        ClusterTopology topology = new ClusterTopology(
-                url.hosts(),
-                address -> new PooledScriptExecutor(
-                        new DirectConnectionPool(
-                                BackendUrl.parse(requireNonNull(proxies.get(
-                                                        address.port().orElseThrow()))
-                                                .url())
-                                        .hosts()
-                                        .get(0),
-                                url.settings()),
-                        url.settings().pool(),
-                        Optional.empty()));
+        BackendParts parts = new BackendParts(cluster.url());
+        ClusterTopology topology = parts.topology(node -> BackendUrl.parse(
+                        requireNonNull(proxies.get(node.port().orElseThrow())).url())
+                .hosts()
+                .get(0));
         ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:"));
         LockRequest request = fresh(NAME);
-        try (ClusterScriptExecutor executor = new ClusterScriptExecutor(topology)) {
+        try (parts;
+                ClusterScriptExecutor executor = new ClusterScriptExecutor(parts.threads, topology)) {
             ServerProxy proxy = requireNonNull(proxies.get(cluster.ownerOf(KEY).port()));
             executor.run(calls.renew(List.of(request)), QueueKind.HOLDER, Deadline.in(HastyRequests.ANSWER_WITHIN));
             proxy.forgetRequests();

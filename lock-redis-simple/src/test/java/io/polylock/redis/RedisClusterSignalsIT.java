@@ -14,15 +14,11 @@ import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
-import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
 import io.polylock.redis.internal.cluster.ClusterTopology;
 import io.polylock.redis.internal.cluster.ShardChannel;
-import io.polylock.redis.internal.connection.DirectConnectionPool;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.script.RedisKeysTest;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.signal.SignalSubscriber;
-import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
@@ -45,12 +41,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -175,23 +171,13 @@ class RedisClusterSignalsIT {
     @EnumSource
     void usesOneConnectionToEachMasterAndEndsUnusedChannels(ShardChannel.Type type) {
         RedisCluster cluster = use(type);
-        RedisUrl url = RedisUrl.of(BackendUrl.parse(cluster.url()));
-        ClusterTopology topology = new ClusterTopology(
-                url.hosts(),
-                address -> new PooledScriptExecutor(
-                        new DirectConnectionPool(address, url.settings()),
-                        url.settings().pool(),
-                        Optional.empty()));
-        ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
+
         Map<String, Boolean> needed = new ConcurrentHashMap<>();
-        try (ClusterScriptExecutor executor = new ClusterScriptExecutor(topology);
-                SignalSubscriber subscriber = ClusterSignalSubscriber.factory(
-                                topology,
-                                address -> new DirectConnectionPool(
-                                        address, url.settings().withPool(1)),
-                                SubscriberConnection.Timeouts.DEFAULT,
-                                Duration.ofMillis(100))
-                        .create("polylock:test", scheduler, new NeededLocks(needed))) {
+        try (BackendParts parts = new BackendParts(cluster.url());
+                ClusterTopology topology = parts.topology(node -> node);
+                ClusterScriptExecutor executor = new ClusterScriptExecutor(parts.threads, topology);
+                SignalSubscriber subscriber =
+                        parts.subscriber(topology, Duration.ofMillis(100), new NeededLocks(needed))) {
             IntStream.range(0, 200).mapToObj(i -> "lock-" + i).forEach(lock -> {
                 needed.put(lock, true);
                 subscriber.subscribe(lock, Deadline.in(ANSWER_WITHIN));
@@ -209,9 +195,9 @@ class RedisClusterSignalsIT {
             needed.clear();
             until(LONG, () -> channels(cluster, type) == 0);
             until(LONG, () -> subscribedConnections(cluster) == 0 && threads() == 0);
-            assertThat(scheduler.getQueue()).hasSizeLessThan(500);
-        } finally {
-            scheduler.shutdownNow();
+            assertThat(parts.threads)
+                    .extracting("timer.tasks", InstanceOfAssertFactories.COLLECTION)
+                    .hasSizeLessThan(500);
         }
     }
 
@@ -392,7 +378,7 @@ class RedisClusterSignalsIT {
 
     private static long threads() {
         return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().equals("polylock-signals"))
+                .filter(thread -> thread.getName().startsWith("polylock-redis-signals-"))
                 .count();
     }
 

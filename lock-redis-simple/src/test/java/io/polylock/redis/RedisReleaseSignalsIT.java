@@ -592,7 +592,7 @@ class RedisReleaseSignalsIT {
         acquired(holder, TTL);
         assertThat(threads()).as("threads before the first waiting call").isEmpty();
         watch(first, NAME, a);
-        assertThat(threads()).contains("polylock-signals");
+        assertThat(threads()).anyMatch(name -> name.startsWith("polylock-redis-signals-"));
 
         first.close();
 
@@ -681,7 +681,7 @@ class RedisReleaseSignalsIT {
     private static List<String> threads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getName)
-                .filter(name -> name.startsWith("polylock-signals"))
+                .filter(name -> name.startsWith("polylock-redis-signal"))
                 .toList();
     }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.execution.ServerCheck;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import org.junit.jupiter.api.Test;
 
@@ -18,12 +17,10 @@ class ServerCheckTest {
         assertThat(check.isPending()).isTrue();
         assertThat(check.isPending()).isTrue();
 
-        try (FakeServer server = FakeServer.replyingWith("$0\r\n\r\n")) {
-            RedisUrl url = RedisUrl.of(BackendUrl.parse(server.url("")));
-            try (DirectConnectionPool pool =
-                    new DirectConnectionPool(url.hosts().get(0), url.settings())) {
-                check.run(pool, Deadline.in(ANSWER_WITHIN));
-            }
+        try (FakeServer server = FakeServer.replyingWith("$0\r\n\r\n");
+                BackendParts parts = new BackendParts(server.url(""));
+                DirectConnectionPool pool = parts.pool()) {
+            check.run(pool, Deadline.in(ANSWER_WITHIN));
         }
 
         assertThat(check.isPending()).isFalse();

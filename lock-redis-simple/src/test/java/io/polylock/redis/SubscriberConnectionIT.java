@@ -5,17 +5,14 @@ import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.ANSWER_WITHIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.signal.PooledSubscriberTransport;
+import io.polylock.redis.internal.signal.SignalContext;
 import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.servers.RedisServer;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -32,50 +29,46 @@ import redis.clients.jedis.RedisClient;
 class SubscriberConnectionIT {
 
     private static final String CHANNEL = "polylock:test";
-    private static final SubscriberConnection.Timeouts SHORT =
-            new SubscriberConnection.Timeouts(Duration.ofMillis(200), Duration.ofMillis(300));
+    private static final SignalContext.Timeouts SHORT =
+            new SignalContext.Timeouts(Duration.ofMillis(200), Duration.ofMillis(300), Duration.ofSeconds(10));
 
     private final AtomicInteger released = new AtomicInteger();
     private final AtomicInteger gaps = new AtomicInteger();
-    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
+
     private volatile boolean needed = true;
     private RedisServer server;
     private RedisClient redis;
+    private BackendParts parts;
     private SubscriberConnection connection;
 
     @BeforeEach
     void open() {
         server = RedisServer.start();
         redis = RedisClient.create(server.host(), server.port());
-        RedisUrl url = RedisUrl.of(BackendUrl.parse(server.url()));
-        connection = new SubscriberConnection(
-                new PooledSubscriberTransport(new DirectConnectionPool(
-                        url.hosts().get(0), url.settings().withPool(1))),
-                CHANNEL,
-                SHORT,
-                scheduler,
-                new SignalSubscriber.Listener() {
-                    @Override
-                    public void released(String lock) {
-                        released.incrementAndGet();
-                    }
+        parts = new BackendParts(server.url());
+        SignalContext context = new SignalContext(parts.threads, CHANNEL, SHORT, new SignalSubscriber.Listener() {
+            @Override
+            public void released(String lock) {
+                released.incrementAndGet();
+            }
 
-                    @Override
-                    public void gap(Predicate<String> locks) {
-                        gaps.incrementAndGet();
-                    }
+            @Override
+            public void gap(Predicate<String> locks) {
+                gaps.incrementAndGet();
+            }
 
-                    @Override
-                    public Set<String> waitedFor() {
-                        return needed ? Set.of("lock") : Set.of();
-                    }
-                });
+            @Override
+            public Set<String> waitedFor() {
+                return needed ? Set.of("lock") : Set.of();
+            }
+        });
+        connection = new SubscriberConnection(new PooledSubscriberTransport(parts.pool()), context);
     }
 
     @AfterEach
     void close() {
         connection.close();
-        scheduler.shutdownNow();
+        parts.close();
         redis.close();
         server.close();
     }

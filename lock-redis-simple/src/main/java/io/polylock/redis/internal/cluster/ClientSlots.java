@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.cluster;
 
-import io.polylock.internal.support.DaemonThreads;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockName;
+import io.polylock.spi.Sharding;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,43 +24,63 @@ import redis.clients.jedis.ConnectionPool;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol.Command;
 
-/** The slots of the cluster behind the application's client, which does not show its own map of them. Thread-safe. */
-final class ClientSlots {
+/** Names the masters of the cluster behind the application's client, which does not show its own map of the slots. Thread-safe. */
+public final class ClientSlots implements Sharding {
 
     private static final Duration LONGEST_AGE = Duration.ofSeconds(10);
 
+    private final BackendThreads threads;
+    private final RedisKeys keys;
     private final Supplier<Map<String, ConnectionPool>> nodes;
-    private Deadline nextRead = Deadline.in(Duration.ZERO); // guarded by this
-    private Optional<Thread> reader = Optional.empty(); // guarded by this
+
+    @GuardedBy("this")
+    private Deadline nextRead = Deadline.in(Duration.ZERO);
+
+    @GuardedBy("this")
+    private boolean isReading;
+
     private volatile SlotMap slots = SlotMap.EMPTY;
 
-    ClientSlots(Supplier<Map<String, ConnectionPool>> nodes) {
+    /**
+     * Begins to read the slots, because the first renewals need them.
+     *
+     * @param nodes returns the client's pool for each address
+     */
+    public ClientSlots(BackendThreads threads, RedisKeys keys, Supplier<Map<String, ConnectionPool>> nodes) {
+        this.threads = threads;
+        this.keys = keys;
         this.nodes = nodes;
+        refresh();
     }
 
-    /** Returns the slots at once, and reads them in the background if they are old. */
-    SlotMap known() {
+    @Override
+    public String serverOf(LockName name) {
         refresh();
-        return slots;
+        return slots.serverOf(keys.lock(name));
     }
 
     /** Reads the slots in the background, unless they are recent or an earlier read still waits for the client's pool. */
-    synchronized void refresh() {
-        if (nextRead.hasPassed() && reader.filter(Thread::isAlive).isEmpty()) {
+    private synchronized void refresh() {
+        if (nextRead.hasPassed() && !isReading) {
             nextRead = Deadline.in(LONGEST_AGE);
-            reader = Optional.of(DaemonThreads.create("polylock-redis-slots", this::read));
-            reader.get().start();
+            isReading = threads.tryExecute("slots", this::read);
         }
     }
 
     private void read() {
-        List<Map.Entry<String, ConnectionPool>> candidates =
-                new ArrayList<>(nodes.get().entrySet());
-        Collections.shuffle(candidates);
-        candidates.stream()
-                .flatMap(node -> read(node.getKey(), node.getValue()).stream())
-                .findFirst()
-                .ifPresent(read -> slots = read);
+        try {
+            List<Map.Entry<String, ConnectionPool>> candidates =
+                    new ArrayList<>(nodes.get().entrySet());
+            Collections.shuffle(candidates);
+            candidates.stream()
+                    .flatMap(node -> read(node.getKey(), node.getValue()).stream())
+                    .findFirst()
+                    .ifPresent(read -> slots = read);
+        } finally {
+            synchronized (this) {
+                isReading = false;
+            }
+        }
     }
 
     private static Optional<SlotMap> read(String address, ConnectionPool pool) {

@@ -4,8 +4,8 @@ package io.polylock.redis.internal.cluster;
 import io.polylock.LockBackendException;
 import io.polylock.redis.internal.cluster.ClusterTopology.Master;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
+import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.execution.ScriptExecutor.Result;
 import io.polylock.redis.internal.feature.RedisInspection;
 import io.polylock.redis.internal.script.RedisErrors;
@@ -47,9 +47,7 @@ public final class ClusterInspection implements Inspection {
 
         static Position startOf(Master master) {
             return new Position(
-                    master.firstSlot(),
-                    RedisInspection.START,
-                    master.node().address().toString());
+                    master.firstSlot(), RedisInspection.START, master.address().toString());
         }
 
         @Override
@@ -98,7 +96,7 @@ public final class ClusterInspection implements Inspection {
         Optional<Position> requested = after.map(Position::parse);
         executor.requireOpen();
         Deadline deadline = Deadline.in(answerWithin);
-        List<Master> masters = cluster.masters(deadline);
+        List<Master> masters = cluster.topology().masters(deadline);
         Master master = masters.get(0);
         for (Master each : masters) {
             master = requested.isPresent() && each.firstSlot() <= requested.get().slot ? each : master;
@@ -120,8 +118,8 @@ public final class ClusterInspection implements Inspection {
         return new Page(holders(lockKeys, deadline), next.map(Position::toString));
     }
 
-    private static Object scan(Master master, Script.Call call, Deadline deadline) {
-        PooledScriptExecutor node = master.node().executor();
+    private Object scan(Master master, Script.Call call, Deadline deadline) {
+        ScriptExecutor node = cluster.topology().node(master.address());
         try {
             return node.run(call, QueueKind.ACQUIRE, deadline);
         } catch (LockBackendException e) {

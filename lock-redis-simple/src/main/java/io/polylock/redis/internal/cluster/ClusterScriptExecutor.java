@@ -3,33 +3,30 @@ package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.redis.Slots;
-import io.polylock.redis.internal.cluster.ClusterTopology.Node;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.RoutedCall;
 import io.polylock.redis.internal.execution.RoutedCall.Route;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
+import io.polylock.spi.Sharding;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -54,17 +51,16 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     /** Enough for a slot that has moved more than once, and for a short time without a master. */
     private static final int MOST_ATTEMPTS = 8;
 
-    private static final long FIRST_PAUSE_MILLIS = 5;
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(5);
 
     private final ClusterTopology topology;
-    private final ExecutorService workers = DaemonThreads.onDemand("polylock-redis-cluster");
-    private final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-redis-timer");
+    private final BackendThreads threads;
 
     /** Looks up the masters of slots on one worker, for scripts without a thread. The timer ends the wait of each. */
-    private final RequestQueue<Integer, Node> lookUps;
+    private final RequestQueue<Integer, Host> lookUps;
 
-    public ClusterScriptExecutor(ClusterTopology topology) {
+    public ClusterScriptExecutor(BackendThreads threads, ClusterTopology topology) {
+        this.threads = threads;
         this.topology = topology;
         this.lookUps = new RequestQueue<>(
                 new RequestQueue.Pool(threads, 1, topology::place, () -> RedisErrors.noTimeLeft(topology.place())),
@@ -86,29 +82,21 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     /** Sends a batch to each master at the same time, so that a master that does not answer does not delay the other ones. */
     @Override
     public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        List<Result> results = new ArrayList<>(runBatches(calls, deadline));
-        List<Integer> misdirected = misdirected(results);
-        if (!misdirected.isEmpty()) {
-            // if one slot has moved, many have: a second batch for all of them, then single requests for the rest
-            List<Result> second =
-                    runBatches(misdirected.stream().map(calls::get).toList(), deadline);
-            IntStream.range(0, second.size()).forEach(i -> results.set(misdirected.get(i), second.get(i)));
-            misdirected(results).forEach(i -> results.set(i, runSingle(calls.get(i), deadline)));
-        }
-        return results;
+        Result[] results = new Result[calls.size()];
+        runBatches(calls, IntStream.range(0, results.length), results, deadline);
+        // if one slot has moved, many have: a second batch for all of them, then single requests for the rest
+        runBatches(calls, misdirected(results), results, deadline);
+        misdirected(results).forEach(i -> results[i] = runSingle(calls.get(i), deadline));
+        return List.of(results);
     }
 
-    /**
-     * All masters, in the order of their first slots.
-     *
-     * @throws LockBackendException if a slot has no master
-     */
-    List<ClusterTopology.Master> masters(Deadline deadline) {
-        return topology.masters(deadline);
+    /** Returns the feature that names the last known master of a lock. */
+    public Sharding sharding(RedisKeys keys) {
+        return name -> topology.knownSlots().serverOf(keys.lock(name));
     }
 
-    SlotMap knownSlots() {
-        return topology.knownSlots();
+    ClusterTopology topology() {
+        return topology;
     }
 
     @Override
@@ -119,13 +107,10 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     @Override
     public void close() {
         topology.close();
-        workers.shutdown();
-        timer.shutdown();
-        threads.close();
     }
 
     /** Does not claim the request, so that it ends as not applied at its deadline. */
-    private static void lookUp(ClusterTopology topology, BatchedRequest<Integer, Node> request) {
+    private static void lookUp(ClusterTopology topology, BatchedRequest<Integer, Host> request) {
         try {
             request.answered(topology.master(request.content(), request.deadline()));
         } catch (LockBackendException e) {
@@ -133,10 +118,10 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         }
     }
 
-    private List<Result> runBatches(List<Script.Call> calls, Deadline deadline) {
-        Result[] results = new Result[calls.size()];
-        Map<Node, List<Integer>> byMaster = new HashMap<>();
-        for (int i = 0; i < results.length; i++) {
+    /** Runs the scripts at some positions, and stores their results there. */
+    private void runBatches(List<Script.Call> calls, IntStream selected, Result[] results, Deadline deadline) {
+        Map<Host, List<Integer>> byMaster = new HashMap<>();
+        for (int i : selected.toArray()) {
             try {
                 byMaster.computeIfAbsent(topology.master(slot(calls.get(i)), deadline), node -> new ArrayList<>())
                         .add(i);
@@ -147,7 +132,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         List<CompletableFuture<Void>> batches = new ArrayList<>();
         byMaster.forEach((node, positions) -> batches.add(runOnWorker(() -> {
             List<Script.Call> batch = positions.stream().map(calls::get).toList();
-            List<Result> replies = node.executor().runAll(batch, deadline);
+            List<Result> replies = topology.node(node).runAll(batch, deadline);
             for (int i = 0; i < replies.size(); i++) {
                 results[positions.get(i)] = replies.get(i);
                 if (replies.get(i) instanceof Result.Failed failed) {
@@ -156,7 +141,6 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
             }
         })));
         batches.forEach(CompletableFuture::join);
-        return List.of(results);
     }
 
     private Result runSingle(Script.Call call, Deadline deadline) {
@@ -168,11 +152,9 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     }
 
     /** The positions of scripts that did not run, and may run on another node or a moment later. */
-    private static List<Integer> misdirected(List<Result> results) {
-        return IntStream.range(0, results.size())
-                .filter(i -> results.get(i) instanceof Result.Failed failed && isRepeatable(failed.failure()))
-                .boxed()
-                .toList();
+    private static IntStream misdirected(Result[] results) {
+        return IntStream.range(0, results.length)
+                .filter(i -> results[i] instanceof Result.Failed failed && isRepeatable(failed.failure()));
     }
 
     private static boolean isRepeatable(LockBackendException failure) {
@@ -189,13 +171,13 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                 && !(failure.getCause() instanceof InterruptedException);
     }
 
-    private void updateTopology(Node node, int slot, LockBackendException failure) {
+    private void updateTopology(Host node, int slot, LockBackendException failure) {
         if (failure.getCause() instanceof JedisMovedDataException moved) {
-            topology.moved(slot, SlotMap.target(moved, node.address()));
+            topology.moved(slot, SlotMap.target(moved, node));
         } else if (failure.outcome() == Outcome.UNKNOWN
                 || RedisErrors.isOutOfService(failure)
                 || isUnreachable(failure)) {
-            topology.suspect(node.address());
+            topology.suspect(node);
         }
     }
 
@@ -205,8 +187,8 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
 
     private CompletableFuture<Void> runOnWorker(Runnable work) {
         try {
-            return CompletableFuture.runAsync(work, workers);
-        } catch (RejectedExecutionException closed) {
+            return CompletableFuture.runAsync(work, threads.pool("cluster"));
+        } catch (RejectedExecutionException closedOrNoThread) {
             work.run();
             return CompletableFuture.completedFuture(null);
         }
@@ -219,10 +201,10 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         private final QueueKind queue;
         private final Deadline deadline;
         private Script.Call call;
-        private Optional<Node> importingNode = Optional.empty();
+        private Optional<Host> importingNode = Optional.empty();
         private Optional<Unreachable> unreachable = Optional.empty();
         private int attempts;
-        private long pauseMillis = FIRST_PAUSE_MILLIS;
+        private Duration pause = FIRST_PAUSE;
 
         Redirector(Script.Call call, QueueKind queue, Deadline deadline) {
             this.slot = slot(call);
@@ -233,12 +215,12 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
 
         Object run() {
             while (true) {
-                Node node = importingNode.orElseGet(() -> topology.master(slot, deadline));
+                Host node = importingNode.orElseGet(() -> topology.master(slot, deadline));
                 RoutedCall attempt = attemptOn(node);
                 try {
-                    return node.executor().run(attempt, queue, deadline);
+                    return topology.node(node).run(attempt, queue, deadline);
                 } catch (LockBackendException e) {
-                    pause(prepareNext(node, e));
+                    await(prepareNext(node, e));
                 }
             }
         }
@@ -251,67 +233,57 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                     .orElseGet(() -> lookUps.submit(slot, deadline).thenCompose(this::submitTo));
         }
 
-        private CompletableFuture<Object> submitTo(Node node) {
-            RoutedCall attempt;
-            try {
-                attempt = attemptOn(node);
-            } catch (LockBackendException e) {
-                return CompletableFuture.failedFuture(e);
-            }
-            return node.executor().submit(attempt, queue, deadline).exceptionallyCompose(error -> {
-                Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-                return cause instanceof LockBackendException failure
-                        ? submitAfter(prepareNext(node, failure), failure)
-                        : CompletableFuture.failedFuture(error);
-            });
+        private CompletableFuture<Object> submitTo(Host node) {
+            RoutedCall attempt = attemptOn(node);
+            return topology.node(node)
+                    .submit(attempt, queue, deadline)
+                    .exceptionallyCompose(error -> Futures.withoutWrapper(error) instanceof LockBackendException failure
+                            ? submitAfter(prepareNext(node, failure), failure)
+                            : CompletableFuture.failedFuture(error));
         }
 
-        private CompletableFuture<Object> submitAfter(long millis, LockBackendException lastFailure) {
-            if (millis == 0) {
+        private CompletableFuture<Object> submitAfter(Duration time, LockBackendException lastFailure) {
+            if (time.isZero()) {
                 return submit();
             }
-            CompletableFuture<Long> paused = new CompletableFuture<>();
-            try {
-                if (timer.schedule(() -> paused.complete(millis), millis, TimeUnit.MILLISECONDS)
-                        .isCancelled()) {
-                    throw notAccepted(lastFailure);
-                }
-            } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+            CompletableFuture<Duration> paused = new CompletableFuture<>();
+            if (threads.atDeadline(threads.deadlineIn(time), () -> paused.complete(time))
+                    .isEmpty()) {
                 throw notAccepted(lastFailure);
             }
             return paused.thenCompose(unused -> submit());
         }
 
         /** Counts an attempt, or throws if the last one could not reach this node. */
-        private RoutedCall attemptOn(Node node) {
-            if (unreachable.isPresent() && unreachable.get().address().equals(node.address())) {
+        private RoutedCall attemptOn(Host node) {
+            if (unreachable.isPresent() && unreachable.get().address().equals(node)) {
                 throw unreachable.get().failure();
             }
             attempts++;
             return new RoutedCall(call, importingNode.isPresent() ? Route.IMPORTER : Route.OWNER);
         }
 
-        /** Returns the pause in ms before the next attempt, or throws if there must be none. Never blocks. */
-        private long prepareNext(Node node, LockBackendException failure) {
+        /** Returns the pause before the next attempt, or throws if there must be none. Never blocks. */
+        private Duration prepareNext(Host node, LockBackendException failure) {
             updateTopology(node, slot, failure);
             importingNode = Optional.empty();
             unreachable = Optional.empty();
             if (!isRepeatable(failure)) {
                 throw failure;
             }
-            if (attempts == MOST_ATTEMPTS || deadline.hasPassed()) {
+            if (attempts == MOST_ATTEMPTS || threads.remaining(deadline).isZero()) {
                 throw notAccepted(failure);
             }
             if (failure.getCause() instanceof JedisAskDataException ask) {
-                importingNode = Optional.of(topology.node(SlotMap.target(ask, node.address())));
-                return 0;
+                importingNode = Optional.of(SlotMap.target(ask, node));
+                return Duration.ZERO;
             }
             if (failure.getCause() instanceof JedisMovedDataException) {
-                return attempts > 1 ? nextPause() : 0;
+                return attempts > 1 ? nextPause() : Duration.ZERO;
             }
             if (isUnreachable(failure)) {
-                unreachable = Optional.of(new Unreachable(node.address(), failure));
-                return 0;
+                unreachable = Optional.of(new Unreachable(node, failure));
+                return Duration.ZERO;
             }
             // the optional key often does not exist, and a node accepts a script for a moving slot only if it has
             // all keys
@@ -326,18 +298,19 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                     failure);
         }
 
-        private long nextPause() {
-            long millis = Math.min(pauseMillis, deadline.remainingMillis());
-            pauseMillis *= 2;
-            return millis;
+        private Duration nextPause() {
+            Duration time = Collections.min(List.of(pause, threads.remaining(deadline)));
+            pause = pause.multipliedBy(2);
+            return time;
         }
 
-        private void pause(long millis) {
-            if (millis > 0) {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(millis));
-                if (Thread.interrupted()) {
-                    throw RedisErrors.interrupted(place(), new InterruptedException());
+        private void await(Duration time) {
+            try {
+                if (!time.isZero()) {
+                    threads.clock().newPause().await(time);
                 }
+            } catch (InterruptedException e) {
+                throw RedisErrors.interrupted(place(), e);
             }
         }
     }

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
+import io.polylock.redis.internal.connection.MasterQueries;
+import io.polylock.redis.internal.connection.Polling;
+import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,10 +24,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 
@@ -35,25 +40,25 @@ public final class ClusterTopology implements AutoCloseable {
     /** The least time between two reads of the slots. */
     private static final long PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
-    private static final Duration LEAST_TIME_LIMIT = Duration.ofMillis(50);
-
+    private final BackendThreads threads;
     private final List<Host> seeds;
-    private final Function<Host, PooledScriptExecutor> executorFactory;
-    private final Map<Host, PooledScriptExecutor> executors = new ConcurrentHashMap<>();
+    private final Function<Host, NodeExecutor> executorFactory;
+    private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
     /** The nodes that did not answer since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock readLock = new ReentrantLock(true);
-    private final ReplicaWatch watch = new ReplicaWatch(this);
+    private final Polling watch;
     private final AtomicReference<SlotMap> slots = new AtomicReference<>(SlotMap.EMPTY);
-    private volatile long lastReadNanos;
+
+    @GuardedBy("readLock")
+    private long lastReadNanos;
+
     private volatile Runnable listener = () -> {};
     private volatile boolean closed;
 
-    record Node(Host address, PooledScriptExecutor executor) {}
-
-    record Master(int firstSlot, Node node) {}
+    record Master(int firstSlot, Host address) {}
 
     /**
      * Creates the topology without connecting.
@@ -61,9 +66,11 @@ public final class ClusterTopology implements AutoCloseable {
      * @param seeds some nodes of the cluster
      * @param executorFactory creates the connections to a node
      */
-    public ClusterTopology(List<Host> seeds, Function<Host, PooledScriptExecutor> executorFactory) {
+    public ClusterTopology(BackendThreads threads, List<Host> seeds, Function<Host, NodeExecutor> executorFactory) {
+        this.threads = threads;
         this.seeds = List.copyOf(seeds);
         this.executorFactory = executorFactory;
+        this.watch = ReplicaWatch.of(threads, this);
     }
 
     /** Sets the listener for changes of the slots. It must return quickly. */
@@ -77,8 +84,8 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     /** The master of a slot, or empty if it is unknown or did not answer. Sends no request. */
-    Optional<Node> trustedMaster(int slot) {
-        return knownMaster(slot).filter(known -> !suspected.contains(known)).map(this::node);
+    Optional<Host> trustedMaster(int slot) {
+        return knownMaster(slot).filter(known -> !suspected.contains(known));
     }
 
     /**
@@ -86,10 +93,10 @@ public final class ClusterTopology implements AutoCloseable {
      *
      * @throws LockBackendException if it is unknown and no node answered
      */
-    Node master(int slot, Deadline deadline) {
+    Host master(int slot, Deadline deadline) {
         return trustedMaster(slot).orElseGet(() -> {
             refresh(knownMaster(slot), deadline);
-            return node(knownMaster(slot).orElseThrow(() -> withoutMaster(slot)));
+            return knownMaster(slot).orElseThrow(() -> withoutMaster(slot));
         });
     }
 
@@ -108,16 +115,16 @@ public final class ClusterTopology implements AutoCloseable {
             throw withoutMaster(known.firstWithoutMaster().getAsInt());
         }
         return known.masters().entrySet().stream()
-                .map(each -> new Master(each.getValue(), node(each.getKey())))
+                .map(each -> new Master(each.getValue(), each.getKey()))
                 .toList();
     }
 
-    Node node(Host address) {
-        PooledScriptExecutor executor = executors.computeIfAbsent(address, executorFactory);
+    NodeExecutor node(Host address) {
+        NodeExecutor executor = executors.computeIfAbsent(address, executorFactory);
         if (closed) {
             executor.close();
         }
-        return new Node(address, executor);
+        return executor;
     }
 
     SlotMap knownSlots() {
@@ -129,8 +136,8 @@ public final class ClusterTopology implements AutoCloseable {
      * because any other node may be cut off and name a former master. A node that names the known masters updates the replicas.
      */
     void learnFrom(Host address, Deadline deadline) {
-        SlotMap read = read(node(address), deadline);
-        lock(deadline);
+        SlotMap read = read(address, deadline);
+        MasterQueries.lock(readLock, threads.remaining(deadline), place());
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
@@ -162,13 +169,13 @@ public final class ClusterTopology implements AutoCloseable {
     public void close() {
         closed = true;
         watch.close();
-        executors.values().forEach(PooledScriptExecutor::close);
+        executors.values().forEach(NodeExecutor::close);
     }
 
     /** Reads the slots, unless another thread has just done so. Keeps the known ones if no node answers. */
     private void refresh(Optional<Host> known, Deadline deadline) {
-        long start = System.nanoTime();
-        lock(deadline);
+        long start = threads.clock().nanoTime();
+        MasterQueries.lock(readLock, threads.remaining(deadline), place());
         try {
             boolean isRecent = knownSlots() != SlotMap.EMPTY && lastReadNanos - start + PAUSE_NANOS > 0;
             if (!isRecent) {
@@ -183,36 +190,26 @@ public final class ClusterTopology implements AutoCloseable {
         }
     }
 
-    private void lock(Deadline deadline) {
-        try {
-            // the first call succeeds on an interrupted thread too, which may have to release a lock
-            if (!readLock.tryLock() && !readLock.tryLock(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
-                throw RedisErrors.noTimeLeft(place());
-            }
-        } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
-        }
-    }
-
     /**
      * Follows another cluster only if most hosts of the URL report one. The address of a single removed node may have been reused,
      * and other clients would keep their locks on the known cluster.
      */
+    @GuardedBy("readLock")
     private void read(Deadline deadline) {
         List<Host> candidates = candidates();
         int foreignSeeds = 0;
         Optional<LockBackendException> failure = Optional.empty();
-        for (int i = 0; i < candidates.size() && !deadline.hasPassed(); i++) {
+        for (int i = 0; i < candidates.size() && !threads.remaining(deadline).isZero(); i++) {
             // a node that does not answer must leave time for the other ones, and for the request
-            Deadline share = deadline.share(candidates.size() - i + 1, LEAST_TIME_LIMIT);
+            Deadline share = MasterQueries.share(threads, deadline, candidates.size() - i + 1);
+            Host node = candidates.get(i);
             try {
-                Node node = node(candidates.get(i));
                 SlotMap read = read(node, share);
                 if (knownSlots().isOfAnotherClusterThan(read)) {
-                    foreignSeeds += seeds.contains(node.address) ? 1 : 0;
+                    foreignSeeds += seeds.contains(node) ? 1 : 0;
                     if (foreignSeeds <= seeds.size() / 2) {
                         throw new LockBackendException(
-                                Outcome.NOT_APPLIED, node.executor.place() + " belongs to another cluster");
+                                Outcome.NOT_APPLIED, node(node).place() + " belongs to another cluster");
                     }
                     SafeLog.log(
                             Level.WARNING,
@@ -222,7 +219,7 @@ public final class ClusterTopology implements AutoCloseable {
                 replace(read);
                 return;
             } catch (LockBackendException e) {
-                suspected.add(candidates.get(i));
+                suspected.add(node);
                 // refused only if all nodes refused, because otherwise another attempt may succeed
                 failure = failure.filter(before -> before.outcome() == Outcome.NOT_APPLIED)
                         .or(() -> Optional.of(e));
@@ -231,25 +228,26 @@ public final class ClusterTopology implements AutoCloseable {
         throw failure.orElseGet(() -> RedisErrors.noTimeLeft(place()));
     }
 
-    private SlotMap read(Node node, Deadline deadline) {
+    private SlotMap read(Host node, Deadline deadline) {
         Object reply;
         try {
-            reply = node.executor.query(new CommandArguments(Command.CLUSTER).add("SLOTS"), deadline);
+            reply = node(node).query(new CommandArguments(Command.CLUSTER).add("SLOTS"), deadline);
         } catch (LockBackendException e) {
             // the query changes nothing, so that an unknown outcome means that the lock request was not applied
             throw e.outcome() != Outcome.UNKNOWN
                     ? e
                     : new LockBackendException(Outcome.NOT_APPLIED, String.valueOf(e.getMessage()), e);
         }
-        return SlotMap.parse(reply, node.address)
+        return SlotMap.parse(reply, node)
                 .filter(read -> !read.masters().isEmpty())
                 .orElseThrow(() -> new LockBackendException(
-                        Outcome.NOT_APPLIED, node.executor.place() + " does not know the slots of its cluster"));
+                        Outcome.NOT_APPLIED, node(node).place() + " does not know the slots of its cluster"));
     }
 
+    @GuardedBy("readLock")
     private void replace(SlotMap read) {
         slots.set(read);
-        lastReadNanos = System.nanoTime();
+        lastReadNanos = threads.clock().nanoTime();
         suspected.clear();
         watch.start();
         Set<Host> members = new LinkedHashSet<>(read.masters().keySet());
@@ -266,14 +264,12 @@ public final class ClusterTopology implements AutoCloseable {
     private List<Host> candidates() {
         List<Host> known = new ArrayList<>(knownSlots().masters().keySet());
         known.addAll(knownSlots().replicas());
-        Collections.shuffle(known);
-        Set<Host> all = new LinkedHashSet<>(known);
-        all.addAll(seeds);
-        List<Host> candidates = new ArrayList<>(all);
-        candidates.removeIf(suspected::contains);
-        all.removeAll(candidates);
-        candidates.addAll(all);
-        return candidates;
+        Collections.shuffle(known, threads.clock().random());
+        Set<Host> failing = Set.copyOf(suspected);
+        return Stream.concat(known.stream(), seeds.stream())
+                .distinct()
+                .sorted(Comparator.comparing(failing::contains))
+                .toList();
     }
 
     private LockBackendException withoutMaster(int slot) {

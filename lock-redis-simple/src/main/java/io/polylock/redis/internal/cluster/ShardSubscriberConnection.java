@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.cluster;
 
-import io.polylock.internal.support.DaemonThreads;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.ReplyValues;
-import io.polylock.redis.internal.signal.SubscriberConnection.Timeouts;
+import io.polylock.redis.internal.signal.SignalContext;
+import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -15,9 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -35,25 +33,6 @@ final class ShardSubscriberConnection {
      */
     private static final int MOST_UNANSWERED = 64;
 
-    /** Receives the events of a connection on the thread of the connection. */
-    interface Listener {
-
-        /** A message arrived: the key of a lock that was released. */
-        void released(String lock);
-
-        /** The server confirmed a subscription. */
-        void subscribed(ShardSubscriberConnection connection, ShardChannel channel);
-
-        /** The server refused a subscription. */
-        void refused(ShardSubscriberConnection connection, ShardChannel channel, JedisDataException error);
-
-        /** The server ended a subscription, because the slot of the channel moved to another node. */
-        void moved(ShardSubscriberConnection connection, ShardChannel channel);
-
-        /** The connection broke. Not called after {@link #close}. */
-        void ended(ShardSubscriberConnection connection, Throwable reason);
-    }
-
     /** A command for a channel. Compared by identity, because the same command may be sent twice. */
     private static final class Request {
         private final Command command;
@@ -69,36 +48,48 @@ final class ShardSubscriberConnection {
         }
     }
 
+    private final Host node;
     private final ConnectionPool pool;
-    private final Timeouts timeouts;
-    private final ScheduledExecutorService scheduler;
-    private final Listener listener;
-    private volatile long lastTrafficNanos = System.nanoTime();
+    private final SignalContext context;
+    private final ClusterSignalSubscriber listener;
+    private volatile long lastTrafficNanos;
 
-    // guarded by this
+    @GuardedBy("this")
     private final Map<String, ShardChannel> channels = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Deque<Request> unsent = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private final Deque<Request> unanswered = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private Optional<RedisConnection> connection = Optional.empty();
+
+    @GuardedBy("this")
     private boolean ended;
 
     /**
      * Creates the connection without connecting.
      *
      * @param pool provides the connection, and is closed with it
+     * @param listener receives the events of the connection, on its thread
      */
-    ShardSubscriberConnection(
-            ConnectionPool pool, Timeouts timeouts, ScheduledExecutorService scheduler, Listener listener) {
+    ShardSubscriberConnection(Host node, ConnectionPool pool, SignalContext context, ClusterSignalSubscriber listener) {
+        this.node = node;
         this.pool = pool;
-        this.timeouts = timeouts;
-        this.scheduler = scheduler;
+        this.context = context;
         this.listener = listener;
     }
 
     /** Connects on a new thread. Channels that are subscribed to in the meantime are sent afterwards. */
-    void start() {
-        DaemonThreads.create("polylock-signals", this::receiveAll).start();
-        after(timeouts.idle(), this::check);
+    ShardSubscriberConnection start() {
+        context.startReader(this::receiveAll);
+        return this;
+    }
+
+    Host node() {
+        return node;
     }
 
     synchronized void subscribe(ShardChannel channel) {
@@ -125,7 +116,7 @@ final class ShardSubscriberConnection {
 
     private void receiveAll() {
         try {
-            RedisConnection opened = pool.borrow(Deadline.in(timeouts.answer()));
+            RedisConnection opened = pool.borrow(Deadline.in(context.timeouts().answer()));
             try {
                 opened.setDeadline(RedisConnection.NO_DEADLINE);
                 begin(opened);
@@ -145,7 +136,8 @@ final class ShardSubscriberConnection {
         if (ended) {
             opened.abort();
         }
-        lastTrafficNanos = System.nanoTime();
+        lastTrafficNanos = nanoTime();
+        context.after(context.timeouts().idle(), this::check);
         sendRequests();
     }
 
@@ -154,17 +146,17 @@ final class ShardSubscriberConnection {
         try {
             reply = from.connection().getUnflushedObject();
         } catch (JedisDataException error) {
-            lastTrafficNanos = System.nanoTime();
+            lastTrafficNanos = nanoTime();
             nextAnswered().ifPresent(request -> refused(request, error));
             return;
         }
-        lastTrafficNanos = System.nanoTime();
+        lastTrafficNanos = nanoTime();
         if (!(reply instanceof List<?> parts && parts.size() == 3)) {
             return;
         }
         String channelName = ReplyValues.text(parts.get(1));
         switch (ReplyValues.text(parts.get(0))) {
-            case "message", "smessage" -> listener.released(ReplyValues.text(parts.get(2)));
+            case "message", "smessage" -> context.listener().released(ReplyValues.text(parts.get(2)));
             case "subscribe", "ssubscribe" ->
                 nextAnswered().ifPresent(request -> listener.subscribed(this, request.channel));
             case "unsubscribe" -> unsubscribed(Command.UNSUBSCRIBE, channelName);
@@ -206,12 +198,12 @@ final class ShardSubscriberConnection {
         return request;
     }
 
-    private void request(Command command, ShardChannel channel) {
+    private synchronized void request(Command command, ShardChannel channel) {
         unsent.add(new Request(command, channel));
         sendRequests();
     }
 
-    private void sendRequests() {
+    private synchronized void sendRequests() {
         if (connection.isEmpty() || ended) {
             return;
         }
@@ -221,7 +213,7 @@ final class ShardSubscriberConnection {
                 Request request = unsent.remove();
                 connection.get().send(new CommandArguments(request.command).add(request.channel.name()));
                 unanswered.add(request);
-                after(timeouts.answer(), () -> requireAnswer(request));
+                context.after(context.timeouts().answer(), () -> requireAnswer(request));
                 sent = true;
             }
             if (sent) {
@@ -235,7 +227,9 @@ final class ShardSubscriberConnection {
     private void requireAnswer(Request request) {
         boolean silent;
         synchronized (this) {
-            silent = unanswered.contains(request) && isIdleFor(timeouts.answer());
+            silent = unanswered.contains(request)
+                    && nanoTime() - lastTrafficNanos
+                            >= context.timeouts().answer().toNanos();
         }
         if (silent) {
             end(new SocketTimeoutException("no answer in time"));
@@ -247,18 +241,12 @@ final class ShardSubscriberConnection {
         if (ended) {
             return;
         }
-        if (isIdleFor(timeouts.idle())) {
-            channels.values().stream()
-                    .findFirst()
-                    .ifPresent(channel -> request(channel.type().subscribe(), channel));
-            after(timeouts.idle(), this::check);
-        } else {
-            after(timeouts.idle().minusNanos(System.nanoTime() - lastTrafficNanos), this::check);
+        Duration left = context.timeouts().idle().minusNanos(nanoTime() - lastTrafficNanos);
+        if (left.toNanos() <= 0) {
+            channels.values().stream().findFirst().ifPresent(this::subscribe);
+            left = context.timeouts().idle();
         }
-    }
-
-    private boolean isIdleFor(Duration time) {
-        return System.nanoTime() - lastTrafficNanos >= time.toNanos();
+        context.after(left, this::check);
     }
 
     private void end(Throwable reason) {
@@ -271,7 +259,7 @@ final class ShardSubscriberConnection {
         listener.ended(this, reason);
     }
 
-    private void after(Duration pause, Runnable task) {
-        Future<?> unused = scheduler.schedule(task, pause.toNanos(), TimeUnit.NANOSECONDS);
+    private long nanoTime() {
+        return context.threads().clock().nanoTime();
     }
 }

@@ -102,6 +102,11 @@ final class SlotMap {
         return Optional.ofNullable(mastersBySlot[slot]);
     }
 
+    /** The address of the master of a key, or an empty text if it is unknown. */
+    String serverOf(String key) {
+        return master(Slots.of(key)).map(Host::toString).orElse("");
+    }
+
     /** The same map with another master for one slot. */
     SlotMap with(int slot, Host master) {
         Host[] changed = mastersBySlot.clone();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.cluster;
 
-import io.polylock.redis.internal.cluster.SlotSubscription.Location;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.BackendUrl.Host;
 import java.util.HashMap;
 import java.util.List;
@@ -18,11 +18,46 @@ final class SlotSubscriptions implements AutoCloseable {
     private final ClusterTopology topology;
     private final Function<Host, ShardSubscriberConnection> connectionFactory;
 
-    // guarded by this
+    @GuardedBy("this")
     private final Map<Integer, SlotSubscription> slots = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<Host, ShardSubscriberConnection> connections = new HashMap<>();
+
+    @GuardedBy("this")
     private ShardChannel.Type channelType = ShardChannel.Type.SHARDED;
+
+    @GuardedBy("this")
     private boolean closed;
+
+    private record Location(ShardSubscriberConnection connection, ShardChannel channel) {}
+
+    /** The subscription for the locks of one slot. Guarded by the registry. */
+    private static final class SlotSubscription {
+
+        /** Empty while the slot has no subscription. */
+        Optional<Location> location = Optional.empty();
+
+        /** Completed when the server has confirmed the subscription, or exceptionally when the subscription is lost before that. */
+        CompletableFuture<Void> confirmation = new CompletableFuture<>();
+
+        boolean hasGap;
+        boolean unused;
+
+        /** Completes the confirmation. Returns whether this ended a gap in which messages may have been missed. */
+        boolean confirm() {
+            boolean endsGap = confirmation.complete(null) && hasGap;
+            hasGap = hasGap && !endsGap;
+            return endsGap;
+        }
+
+        void lose(Throwable reason) {
+            location = Optional.empty();
+            hasGap |= confirmation.isDone();
+            confirmation.completeExceptionally(reason);
+            confirmation = new CompletableFuture<>();
+        }
+    }
 
     /**
      * Creates an empty registry.
@@ -42,7 +77,7 @@ final class SlotSubscriptions implements AutoCloseable {
     /** The channel of a slot, also if there is no subscription yet. */
     synchronized String channel(int slot) {
         return Optional.ofNullable(slots.get(slot))
-                .flatMap(SlotSubscription::location)
+                .flatMap(subscription -> subscription.location)
                 .map(Location::channel)
                 .orElseGet(() -> channelType.channel(channelPrefix, slot))
                 .name();
@@ -51,11 +86,11 @@ final class SlotSubscriptions implements AutoCloseable {
     /** The confirmation of an existing subscription. Empty if there is none, or if its slot is elsewhere now. */
     synchronized Optional<CompletableFuture<Void>> confirmation(int slot) {
         SlotSubscription subscription = slots.get(slot);
-        if (subscription == null || isMisplaced(subscription)) {
+        if (subscription == null || isMisplaced(slot, subscription)) {
             return Optional.empty();
         }
-        subscription.markUsed();
-        return Optional.of(subscription.confirmation());
+        subscription.unused = false;
+        return Optional.of(subscription.confirmation);
     }
 
     /** Subscribes on the master of a slot, and ends a subscription on another node. Returns the confirmation. */
@@ -63,39 +98,36 @@ final class SlotSubscriptions implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the subscriptions for release signals are closed");
         }
-        SlotSubscription subscription = slots.computeIfAbsent(slot, SlotSubscription::new);
-        subscription.markUsed();
-        ShardChannel channel = channelType.channel(channelPrefix, slot);
-        boolean exists = subscription
-                .location()
-                .filter(here -> here.node().equals(master) && here.channel().equals(channel))
-                .isPresent();
-        if (!exists) {
-            ShardSubscriberConnection connection = connections.computeIfAbsent(master, connectionFactory);
+        SlotSubscription subscription = slots.computeIfAbsent(slot, absent -> new SlotSubscription());
+        subscription.unused = false;
+        Location location = new Location(
+                connections.computeIfAbsent(master, connectionFactory), channelType.channel(channelPrefix, slot));
+        if (!subscription.location.equals(Optional.of(location))) {
             unsubscribe(subscription);
-            subscription.begin(new Location(master, connection, channel));
-            connection.subscribe(channel);
+            subscription.location = Optional.of(location);
+            location.connection.subscribe(location.channel);
         }
-        return subscription.confirmation();
+        return subscription.confirmation;
     }
 
     /** The slots without a subscription, and those whose subscription is not on their master. */
     synchronized List<Integer> misplaced() {
-        return slots.values().stream()
-                .filter(this::isMisplaced)
-                .map(SlotSubscription::slot)
+        return slots.entrySet().stream()
+                .filter(each -> isMisplaced(each.getKey(), each.getValue()))
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
     /** Ends the subscriptions that were unused at this call and at the one before. */
     synchronized void removeUnused(Set<Integer> used) {
-        for (SlotSubscription subscription : List.copyOf(slots.values())) {
-            if (used.contains(subscription.slot())) {
-                subscription.markUsed();
-            } else if (subscription.markUnused() || subscription.location().isEmpty()) {
+        for (Map.Entry<Integer, SlotSubscription> each : Map.copyOf(slots).entrySet()) {
+            SlotSubscription subscription = each.getValue();
+            boolean unused = !used.contains(each.getKey());
+            if (unused && (subscription.unused || subscription.location.isEmpty())) {
                 unsubscribe(subscription);
-                slots.remove(subscription.slot());
+                slots.remove(each.getKey());
             }
+            subscription.unused = unused;
         }
         closeUnusedConnections();
     }
@@ -133,16 +165,11 @@ final class SlotSubscriptions implements AutoCloseable {
     synchronized void lost(ShardSubscriberConnection connection, Throwable reason) {
         connections.values().remove(connection);
         slots.values().stream()
-                .filter(subscription -> subscription.isOn(connection))
+                .filter(subscription -> subscription
+                        .location
+                        .filter(here -> here.connection == connection)
+                        .isPresent())
                 .forEach(subscription -> subscription.lose(reason));
-    }
-
-    /** The node of a connection. Empty if the connection was closed. */
-    synchronized Optional<Host> node(ShardSubscriberConnection connection) {
-        return connections.entrySet().stream()
-                .filter(each -> each.getValue() == connection)
-                .map(Map.Entry::getKey)
-                .findFirst();
     }
 
     @Override
@@ -152,25 +179,26 @@ final class SlotSubscriptions implements AutoCloseable {
         slots.values().forEach(subscription -> subscription.lose(new IllegalStateException("closed")));
     }
 
-    private Optional<SlotSubscription> subscription(ShardSubscriberConnection connection, ShardChannel channel) {
+    private synchronized Optional<SlotSubscription> subscription(
+            ShardSubscriberConnection connection, ShardChannel channel) {
         return Optional.ofNullable(slots.get(channel.slot()))
-                .filter(subscription -> subscription.isOn(connection, channel));
+                .filter(subscription -> subscription.location.equals(Optional.of(new Location(connection, channel))));
     }
 
     private static void unsubscribe(SlotSubscription subscription) {
-        subscription.location().ifPresent(before -> {
+        subscription.location.ifPresent(before -> {
             subscription.lose(new IllegalStateException("another node owns the slot"));
             before.connection().unsubscribe(before.channel());
         });
     }
 
-    private boolean isMisplaced(SlotSubscription subscription) {
-        if (subscription.location().isEmpty()) {
+    private synchronized boolean isMisplaced(int slot, SlotSubscription subscription) {
+        if (subscription.location.isEmpty()) {
             return true;
         }
-        Location here = subscription.location().get();
-        Optional<Host> master = topology.knownMaster(subscription.slot());
+        Location here = subscription.location.get();
+        Optional<Host> master = topology.knownMaster(slot);
         return here.channel().type() != channelType
-                || master.filter(node -> !node.equals(here.node())).isPresent();
+                || master.filter(node -> !node.equals(here.connection.node())).isPresent();
     }
 }

@@ -2,12 +2,13 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.spi.Deadline;
+import java.time.Duration;
 
 /** A pool of connections to one Redis server. Thread-safe. */
 public interface ConnectionPool extends AutoCloseable {
 
     /** A connection that was idle for longer may be broken. It is the shortest {@code timeout} after which Redis closes one. */
-    long LONG_IDLE_NANOS = 1_000_000_000;
+    Duration LONG_IDLE = Duration.ofSeconds(1);
 
     /**
      * Takes a connection out of the pool, or opens one.

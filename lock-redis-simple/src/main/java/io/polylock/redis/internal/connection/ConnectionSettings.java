@@ -18,14 +18,4 @@ public record ConnectionSettings(Handshake handshake, int pool, Optional<Duratio
     public ConnectionSettings withPool(int size) {
         return new ConnectionSettings(handshake, size, connectTimeout, tls);
     }
-
-    /** The scheme of a URL with these settings. */
-    public String scheme() {
-        return tls.isPresent() ? "rediss" : "redis";
-    }
-
-    @Override
-    public String toString() {
-        return pool + " connections to database " + handshake.database();
-    }
 }

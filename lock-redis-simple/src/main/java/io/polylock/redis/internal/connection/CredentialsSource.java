@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.DaemonThreads;
-import io.polylock.internal.support.Futures;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -23,17 +22,23 @@ public final class CredentialsSource {
     /** After this time a call counts as hanging, and the provider is asked again. */
     private static final Duration LONGEST_CALL = Duration.ofSeconds(30);
 
+    private final BackendThreads threads;
     private final Supplier<RedisCredentials> provider;
+
+    @GuardedBy("this")
     private CompletableFuture<RedisCredentials> call = new CompletableFuture<>();
+
+    @GuardedBy("this")
     private Deadline endOfCall = Deadline.in(Duration.ZERO);
 
-    public CredentialsSource(Supplier<RedisCredentials> provider) {
+    public CredentialsSource(BackendThreads threads, Supplier<RedisCredentials> provider) {
+        this.threads = threads;
         this.provider = provider;
     }
 
     RedisCredentials get(Deadline deadline) throws IOException {
         try {
-            return Futures.await(runningCall(), LockClock.system(), Duration.ofNanos(deadline.remainingNanos()))
+            return threads.await(runningCall(), threads.remaining(deadline))
                     .orElseThrow(() -> new IOException("the credentials provider did not answer in time"));
         } catch (RuntimeException e) {
             // Without the message and the cause, which may quote a token.
@@ -42,11 +47,14 @@ public final class CredentialsSource {
         }
     }
 
-    private synchronized CompletableFuture<RedisCredentials> runningCall() {
+    /** Also asks after the backend was closed, because a release signal that is passed on then needs a new connection. */
+    private synchronized CompletableFuture<RedisCredentials> runningCall() throws IOException {
         if (call.isDone() || endOfCall.hasPassed()) {
-            call = CompletableFuture.supplyAsync(
-                    this::ask, task -> DaemonThreads.create("polylock-redis-credentials", task)
-                            .start());
+            CompletableFuture<RedisCredentials> next = new CompletableFuture<>();
+            if (!threads.tryCleanUp("credentials", () -> next.completeAsync(this::ask, Runnable::run))) {
+                throw new IOException("no thread could ask the credentials provider");
+            }
+            call = next;
             endOfCall = Deadline.in(LONGEST_CALL);
         }
         return call;

@@ -9,6 +9,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import java.io.IOException;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -26,7 +27,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 public final class DirectConnectionPool implements ConnectionPool {
 
     /** Firewalls and servers drop idle connections. A request on a dropped one has an unknown outcome. */
-    private static final long LONGEST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final Duration LONGEST_IDLE = Duration.ofSeconds(60);
 
     private final String place;
     private final BackendUrl.Host address;
@@ -49,20 +50,20 @@ public final class DirectConnectionPool implements ConnectionPool {
         }
     }
 
-    private record Idle(DirectConnection connection, long sinceNanos) {
+    private record Idle(DirectConnection connection, Deadline since) {
 
         boolean isTooOld() {
-            return System.nanoTime() - sinceNanos > LONGEST_IDLE_NANOS;
+            return since.plus(LONGEST_IDLE).hasPassed();
         }
 
         boolean isLongIdle() {
-            return System.nanoTime() - sinceNanos > LONG_IDLE_NANOS;
+            return since.plus(LONG_IDLE).hasPassed();
         }
 
         /** An idle connection is readable only if the server or a proxy has closed it. Finding that out takes 1 ms and no request. */
         boolean wasClosed() {
             try {
-                return isLongIdle() && connection.socket().awaitReadable(1);
+                return isLongIdle() && connection.socket().isReadable();
             } catch (IOException reset) {
                 return true;
             }
@@ -77,6 +78,7 @@ public final class DirectConnectionPool implements ConnectionPool {
      * Creates a pool without connecting.
      *
      * @param place the name of the server in messages
+     * @param address must have a port
      */
     public DirectConnectionPool(String place, BackendUrl.Host address, ConnectionSettings settings) {
         this.place = place;
@@ -88,21 +90,17 @@ public final class DirectConnectionPool implements ConnectionPool {
     @Override
     public RedisConnection borrow(Deadline deadline) {
         acquirePermit(deadline);
-        boolean borrowed = false;
         try {
-            RedisConnection connection = lastUsed().orElseGet(() -> connect(deadline));
-            borrowed = true;
-            return connection;
-        } finally {
-            if (!borrowed) {
-                permits.release();
-            }
+            return lastUsed().orElseGet(() -> connect(deadline));
+        } catch (RuntimeException | Error e) {
+            permits.release();
+            throw e;
         }
     }
 
     @Override
     public void release(RedisConnection connection) {
-        idle.addFirst(new Idle((DirectConnection) connection, System.nanoTime()));
+        idle.addFirst(new Idle((DirectConnection) connection, Deadline.in(Duration.ZERO)));
         Idle oldest = idle.peekLast();
         if (oldest != null && oldest.isTooOld() && idle.remove(oldest)) {
             oldest.connection.abort();
@@ -135,7 +133,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public void failIfServerExpectsTls(Deadline deadline) {
-        if (settings.tls().isEmpty() && Tls.isExpected(address.name(), port(), deadline)) {
+        if (settings.tls().isEmpty() && Tls.isExpected(address, deadline)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
                     place()
@@ -201,15 +199,15 @@ public final class DirectConnectionPool implements ConnectionPool {
     private RedisConnection connect(Deadline requestDeadline) {
         Deadline deadline =
                 settings.connectTimeout().map(requestDeadline::within).orElse(requestDeadline);
-        int port = port();
+
         DeadlineSocket socket;
         try {
-            socket = DeadlineSocket.connect(address.name(), port, deadline);
+            socket = DeadlineSocket.connect(address, deadline);
         } catch (IOException e) {
             throw RedisErrors.noConnection(place(), e);
         }
         try {
-            Socket secured = settings.tls().isPresent() ? settings.tls().get().encrypt(socket, address, port) : socket;
+            Socket secured = settings.tls().isPresent() ? settings.tls().get().encrypt(socket, address) : socket;
             Handshake handshake = settings.handshake().current(deadline);
             Connection connection = new Connection(() -> secured, handshake);
             if (settings.tls().isPresent() && handshake.isEmpty()) {
@@ -221,10 +219,6 @@ public final class DirectConnectionPool implements ConnectionPool {
             settings.tls().ifPresent(Tls::reload);
             throw RedisErrors.noConnection(place(), e);
         }
-    }
-
-    private int port() {
-        return address.port().orElse(Protocol.DEFAULT_PORT);
     }
 
     /** Sends a PING, because with TLS 1.3 a server rejects a client certificate only after the handshake, instead of a reply. */

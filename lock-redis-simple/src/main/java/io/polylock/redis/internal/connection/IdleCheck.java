@@ -3,6 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class IdleCheck {
     /** With less time than this, the test could make a request fail on a healthy connection. */
     private static final int LEAST_ROUND_TRIPS = 4;
 
+    private final LockClock clock;
     private final Map<Connection, Long> lastUseNanos = Collections.synchronizedMap(new WeakHashMap<>());
     private final AtomicLong shortestRoundTripNanos = new AtomicLong(Long.MAX_VALUE);
 
@@ -32,18 +34,22 @@ final class IdleCheck {
         BROKEN
     }
 
+    IdleCheck(LockClock clock) {
+        this.clock = clock;
+    }
+
     void used(Connection connection) {
-        lastUseNanos.put(connection, System.nanoTime());
+        lastUseNanos.put(connection, clock.nanoTime());
     }
 
     void roundTripEnded(long startNanos) {
-        shortestRoundTripNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::min);
+        shortestRoundTripNanos.accumulateAndGet(clock.nanoTime() - startNanos, Math::min);
     }
 
     Result run(SharedRedisConnection connection, Deadline deadline) {
-        long start = System.nanoTime();
+        long start = clock.nanoTime();
         Long lastUse = lastUseNanos.get(connection.connection());
-        boolean isRecent = lastUse != null && start - lastUse <= ConnectionPool.LONG_IDLE_NANOS;
+        boolean isRecent = lastUse != null && start - lastUse <= ConnectionPool.LONG_IDLE.toNanos();
         if (isRecent || deadline.remainingNanos() / LEAST_ROUND_TRIPS < shortestRoundTripNanos.get()) {
             return Result.USABLE;
         }

@@ -2,18 +2,16 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,18 +28,22 @@ import redis.clients.jedis.util.Pool;
  */
 public final class JedisConnectionPool implements ConnectionPool {
 
+    private static final String JOB = "connections";
+
+    private final BackendThreads threads;
     private final Pool<Connection> pool;
-    private final ExecutorService workers;
-    private final IdleCheck idleCheck = new IdleCheck();
+
+    private final IdleCheck idleCheck;
 
     /** The number of requests that are borrowing a connection at the moment. */
     private final AtomicInteger borrowers = new AtomicInteger();
 
     private volatile Optional<ServerIdentity> identity = Optional.empty();
 
-    public JedisConnectionPool(Pool<Connection> pool) {
+    public JedisConnectionPool(BackendThreads threads, Pool<Connection> pool) {
+        this.threads = threads;
         this.pool = pool;
-        this.workers = DaemonThreads.onDemand("polylock-redis-connections");
+        this.idleCheck = new IdleCheck(threads.clock());
     }
 
     @Override
@@ -65,18 +67,13 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     private SharedRedisConnection borrowUnchecked(Deadline deadline) {
         Connection connection = borrowFromClient(deadline);
-        boolean borrowed = false;
         try {
             // after the connection was borrowed, so that the size of the pool limits how many requests read the
             // identity at a time
-            SharedRedisConnection shared =
-                    new SharedRedisConnection(connection, identity(deadline).database(), place(), deadline);
-            borrowed = true;
-            return shared;
-        } finally {
-            if (!borrowed) {
-                runOnWorker(() -> pool.returnResource(connection));
-            }
+            return new SharedRedisConnection(connection, identity(deadline).database(), place(), deadline);
+        } catch (RuntimeException | Error e) {
+            runOnWorker(() -> pool.returnResource(connection));
+            throw e;
         }
     }
 
@@ -126,10 +123,9 @@ public final class JedisConnectionPool implements ConnectionPool {
                 .orElse("the Redis of the given client");
     }
 
+    /** Leaves the pool open, because it belongs to the application. */
     @Override
-    public void close() {
-        workers.shutdown();
-    }
+    public void close() {}
 
     private Connection borrowFromClient(Deadline deadline) {
         Callable<Connection> borrow = () -> pool.borrowObject(Duration.ofNanos(deadline.remainingNanos()));
@@ -164,7 +160,7 @@ public final class JedisConnectionPool implements ConnectionPool {
     private ServerIdentity readIdentity() throws Exception {
         PooledObject<Connection> connection = pool.getFactory().makeObject();
         try {
-            long start = System.nanoTime();
+            long start = threads.clock().nanoTime();
             ServerIdentity read = ServerIdentity.of(connection.getObject(), place());
             idleCheck.roundTripEnded(start);
             return read;
@@ -197,12 +193,9 @@ public final class JedisConnectionPool implements ConnectionPool {
     /** Runs work on a worker thread until the deadline. A result after the deadline goes to {@code late}. */
     private <T> T awaitWorker(Deadline deadline, Callable<T> work, Consumer<T> late) throws Exception {
         CompletableFuture<T> result = new CompletableFuture<>();
-        workers.execute(() -> {
+        threads.pool(JOB).execute(() -> {
             try {
-                T value = work.call();
-                if (!result.complete(value)) {
-                    late.accept(value);
-                }
+                result.complete(work.call());
             } catch (Exception | Error e) {
                 result.completeExceptionally(e);
             }
@@ -211,23 +204,14 @@ public final class JedisConnectionPool implements ConnectionPool {
             return result.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof Exception cause ? cause : e;
-        } catch (TimeoutException e) {
-            if (result.cancel(false)) {
-                throw e;
-            }
-        } catch (InterruptedException e) {
-            if (result.cancel(false)) {
-                throw e;
-            }
-            Thread.currentThread().interrupt();
+        } catch (TimeoutException | InterruptedException e) {
+            CompletableFuture<Void> unused = result.thenAcceptAsync(late, this::runOnWorker);
+            throw e;
         }
-        return result.join(); // the worker completed it at the same moment
     }
 
     private void runOnWorker(Runnable work) {
-        try {
-            workers.execute(work);
-        } catch (RejectedExecutionException | OutOfMemoryError e) {
+        if (!threads.tryExecute(JOB, work)) {
             work.run(); // the backend is closed, or no thread can be started
         }
     }

@@ -1,54 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Repeats queries in the background. Each has its own thread, so that a silent server delays no other query. Thread-safe. */
+/** Repeats a query in the background. It has its own thread, so that a silent server delays no other query. Thread-safe. */
 public final class Polling implements AutoCloseable {
 
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
-    private final String threadName;
-    private final Set<Object> started = ConcurrentHashMap.newKeySet();
-    private final CountDownLatch closed = new CountDownLatch(1);
-
-    public Polling(String threadName) {
-        this.threadName = threadName;
-    }
+    private final BackendThreads threads;
+    private final String job;
+    private final Duration interval;
+    private final Runnable query;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final LockClock.Pause pause;
+    private volatile boolean closed;
 
     /**
-     * Starts to repeat a query, unless one with this key was started before. If no thread can be started, a later call tries again.
+     * Starts no thread yet.
      *
-     * @param pause the time before each query
+     * @param job a part of the name of the thread
+     * @param interval the time before each query
      */
-    public void start(Object key, Duration pause, Runnable query) {
-        if (closed.getCount() > 0 && started.add(key)) {
-            try {
-                DaemonThreads.create(threadName, () -> repeat(pause, query)).start();
-            } catch (OutOfMemoryError noThread) {
-                started.remove(key);
-            }
+    public Polling(BackendThreads threads, String job, Duration interval, Runnable query) {
+        this.threads = threads;
+        this.job = job;
+        this.interval = interval;
+        this.query = query;
+        this.pause = threads.clock().newPause();
+    }
+
+    /** Starts the queries, unless they are running. If no thread can be started, a later call tries again. */
+    public void start() {
+        if (!started.get() && started.compareAndSet(false, true)) {
+            started.set(threads.tryExecute(job, this::repeat));
         }
     }
 
     /** Does not wait for a query that is under way. */
     @Override
     public void close() {
-        closed.countDown();
+        closed = true;
+        pause.wake();
     }
 
-    private void repeat(Duration pause, Runnable query) {
-        for (Duration next = pause; !isClosedWithin(next); ) {
+    private void repeat() {
+        for (Duration next = interval; !isClosedWithin(next); ) {
             try {
                 query.run();
-                next = pause;
+                next = interval;
             } catch (RuntimeException | Error e) {
                 SafeLog.log(Level.DEBUG, "a query for the current master failed; it is repeated", e);
                 next = PAUSE_AFTER_FAILURE;
@@ -58,9 +63,10 @@ public final class Polling implements AutoCloseable {
 
     private boolean isClosedWithin(Duration time) {
         try {
-            return closed.await(time.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            return closed.getCount() == 0; // the thread must not end while requests rely on its results
+            pause.await(time);
+        } catch (InterruptedException ignored) {
+            // the thread must not end while requests rely on its results
         }
+        return closed;
     }
 }

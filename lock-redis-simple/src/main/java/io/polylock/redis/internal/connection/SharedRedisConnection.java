@@ -76,7 +76,6 @@ final class SharedRedisConnection implements RedisConnection {
     public Object receive() {
         if (state == State.UNVERIFIED) {
             verify();
-            state = State.VERIFIED;
         }
         return read();
     }
@@ -114,12 +113,7 @@ final class SharedRedisConnection implements RedisConnection {
     /** Sends SELECT and PING in a round trip of their own. Returns false if the connection is not fit for a request. */
     boolean verifyInAdvance() {
         sendSelectAndPing();
-        Object selected = database.isPresent() ? readReplyOrError() : ReplyValues.NOTHING;
-        if (isPingText(readReplyOrError())) {
-            requireSelected(selected);
-            state = State.VERIFIED;
-        }
-        return state == State.VERIFIED;
+        return isPingText(readSelectAndPing());
     }
 
     private void sendSelectAndPing() {
@@ -128,12 +122,20 @@ final class SharedRedisConnection implements RedisConnection {
         connection.sendCommand(new CommandArguments(Command.PING).add(pingText));
     }
 
-    /** Reads the replies to SELECT and PING. */
-    private void verify() {
+    /** Returns the second reply. The connection is verified if that is the text of the PING. */
+    private Object readSelectAndPing() {
         Object selected = database.isPresent() ? readReplyOrError() : ReplyValues.NOTHING;
         Object ping = readReplyOrError();
         if (isPingText(ping)) {
             requireSelected(selected);
+            state = State.VERIFIED;
+        }
+        return ping;
+    }
+
+    private void verify() {
+        Object ping = readSelectAndPing();
+        if (state == State.VERIFIED) {
             return;
         }
         if (ping instanceof List<?> pong && pong.size() == 2 && isPingText(ReplyValues.orNothing(pong.get(1)))) {

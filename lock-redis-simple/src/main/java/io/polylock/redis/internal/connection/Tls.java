@@ -77,9 +77,9 @@ public final class Tls {
      *
      * @return an encrypted socket. Closing the given one closes both without a message to the server
      */
-    Socket encrypt(DeadlineSocket socket, BackendUrl.Host server, int port) throws IOException {
+    Socket encrypt(DeadlineSocket socket, BackendUrl.Host server) throws IOException {
         SSLSocketFactory current = factory.isPresent() ? factory.get() : readStores();
-        SSLSocket secured = (SSLSocket) current.createSocket(socket, server.name(), port, true);
+        SSLSocket secured = (SSLSocket) current.createSocket(socket, server.name(), socket.getPort(), true);
         SSLParameters parameters = secured.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS"); // checks the host name
         secured.setSSLParameters(parameters);
@@ -98,8 +98,8 @@ public final class Tls {
      * Whether a port expects TLS. The handshake is not completed: loading Java's TLS classes for it could take longer than the
      * deadline allows.
      */
-    static boolean isExpected(String host, int port, Deadline deadline) {
-        try (DeadlineSocket socket = DeadlineSocket.connect(host, port, deadline)) {
+    static boolean isExpected(BackendUrl.Host server, Deadline deadline) {
+        try (DeadlineSocket socket = DeadlineSocket.connect(server, deadline)) {
             socket.getOutputStream().write(CLIENT_HELLO);
             InputStream in = socket.getInputStream();
             int type = in.read();

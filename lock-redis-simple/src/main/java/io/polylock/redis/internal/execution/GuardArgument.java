@@ -3,6 +3,7 @@ package io.polylock.redis.internal.execution;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.redis.internal.script.Script;
 import redis.clients.jedis.args.Rawable;
 
@@ -13,8 +14,13 @@ import redis.clients.jedis.args.Rawable;
  */
 final class GuardArgument implements Rawable {
 
+    @GuardedBy("this")
     private int sends;
+
+    @GuardedBy("this")
     private boolean withdrawn;
+
+    @GuardedBy("this")
     private boolean sentBeforeRejection;
 
     /** The same script for a call that ends with this argument. */

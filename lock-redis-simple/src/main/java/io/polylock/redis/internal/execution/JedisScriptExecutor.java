@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,10 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -39,10 +37,11 @@ import redis.clients.jedis.exceptions.JedisRedirectionException;
 public final class JedisScriptExecutor implements ScriptExecutor {
 
     private final UnifiedJedis client;
-    private final ExecutorService workers = DaemonThreads.onDemand("polylock-redis-client");
+    private final BackendThreads threads;
     private final Map<Script, Script> guarded = new ConcurrentHashMap<>();
 
-    public JedisScriptExecutor(UnifiedJedis client) {
+    public JedisScriptExecutor(BackendThreads threads, UnifiedJedis client) {
+        this.threads = threads;
         this.client = client;
     }
 
@@ -54,9 +53,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         }
         GuardArgument guard = new GuardArgument();
         FutureTask<Object> reply = new FutureTask<>(() -> executeOnCurrentPool(call, guard));
-        try {
-            workers.execute(reply);
-        } catch (RejectedExecutionException | OutOfMemoryError e) {
+        if (!threads.tryExecute("client", reply)) {
             reply.run(); // the backend is closed, or no thread can be started
         }
         try {
@@ -86,9 +83,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
 
     /** Leaves the client open, because it belongs to the application. */
     @Override
-    public void close() {
-        workers.shutdown();
-    }
+    public void close() {}
 
     /** An interrupt ends only the wait for a connection. A thread that was interrupted before may have to release a lock. */
     private Object await(Future<Object> reply, GuardArgument guard, Deadline deadline)

@@ -3,26 +3,22 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -30,27 +26,24 @@ import redis.clients.jedis.exceptions.JedisDataException;
  * Runs scripts on connections of a pool. A script runs in three steps:
  *
  * <ol>
- *   <li>{@code borrow} takes a connection that no other request uses until the reply was read, so that the deadline bounds the
+ *   <li>{@code withConnection} takes a connection that no other request uses until the reply was read, so that the deadline bounds the
  *       request and no client library sends it twice;
  *   <li>a {@link ScriptBatch} sends the script and reads the reply;
- *   <li>{@code useAndReturn} returns the connection and translates an error into what is known about the outcome.
+ *   <li>{@code withConnection} returns the connection and translates an error into what is known about the outcome.
  * </ol>
  *
  * <p>Scripts that would wait for a connection, and those for which no thread waits, share round trips through a {@link RequestQueue}. The requests of holders, such as
  * renewals and releases, have their own queue, so that they never wait behind acquire requests. Thread-safe.
  */
-public final class PooledScriptExecutor implements AsyncScriptExecutor {
+public final class PooledScriptExecutor implements NodeExecutor {
 
-    private static final ThreadFactory SENDERS = task -> DaemonThreads.create("polylock-redis-sender", task);
+    private static final int MOST_SENDERS = 3;
 
     private final ConnectionPool pool;
-    private final ScheduledExecutorService timer =
-            DaemonThreads.timer("polylock-redis-timer", SenderThreads.KEEP_ALIVE);
-    private final SenderThreads acquireSenders = new SenderThreads(SENDERS, timer);
-    private final SenderThreads holderSenders = new SenderThreads(SENDERS, timer);
+    private final SenderThreads acquireSenders;
+    private final SenderThreads holderSenders;
     private final RequestQueue<RoutedCall, Object> acquireQueue;
     private final RequestQueue<RoutedCall, Object> holderQueue;
-    private final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
 
     /** Gives batches the connections in their order. A pool prefers the sender that has just returned one to a sender that waits. */
     private final Semaphore turns;
@@ -69,10 +62,13 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
      * @param connections the size of the pool, or a negative number if it has no limit
      * @param replicas the replicas that must acknowledge a grant or a renewal, if any
      */
-    public PooledScriptExecutor(ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
+    public PooledScriptExecutor(
+            BackendThreads threads, ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
         var shared = new RequestQueue.Pool(threads, limit, pool::place, () -> RedisErrors.queuedTooLong(pool.place()));
+        this.acquireSenders = new SenderThreads(threads);
+        this.holderSenders = new SenderThreads(threads);
         this.acquireQueue = newQueue(AcquireLimiter.unreserved(limit), shared, acquireSenders);
         this.holderQueue = newQueue(limit, shared, holderSenders);
         this.turns = new Semaphore(limit, true);
@@ -81,24 +77,17 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
 
     private RequestQueue<RoutedCall, Object> newQueue(
             int connections, RequestQueue.Pool shared, SenderThreads senders) {
-        return new RequestQueue<>(shared.withSenders(senders, 3), connections, RoutedCall::bytes, this::runBatch);
-    }
-
-    @Override
-    public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
-        return run(RoutedCall.toOwner(call), queue, deadline);
+        return new RequestQueue<>(
+                shared.withSenders(senders, MOST_SENDERS), connections, RoutedCall::bytes, this::runBatch);
     }
 
     /** Runs a script as a batch of one on the thread of the caller, if a connection is free. */
+    @Override
     public Object run(RoutedCall call, QueueKind kind, Deadline deadline) {
         return queue(kind).call(call, deadline, alone -> execute(new ScriptBatch(this, List.of(alone), replicas)));
     }
 
     @Override
-    public CompletableFuture<Object> submit(Script.Call call, QueueKind queue, Deadline deadline) {
-        return submit(RoutedCall.toOwner(call), queue, deadline);
-    }
-
     public CompletableFuture<Object> submit(RoutedCall call, QueueKind kind, Deadline deadline) {
         return queue(kind).submit(call, deadline);
     }
@@ -118,15 +107,9 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
         }
     }
 
-    /** Sends a command that only reads. */
+    @Override
     public Object query(CommandArguments command, Deadline deadline) {
-        RedisConnection connection = borrow(deadline);
-        List<Object> reply = new ArrayList<>();
-        useAndReturn(connection, () -> {
-            requireTime(deadline);
-            reply.add(connection.exchange(command, deadline));
-        });
-        return reply.get(0);
+        return withConnection(deadline, connection -> connection.exchange(command, deadline));
     }
 
     @Override
@@ -144,8 +127,6 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
         pool.close();
         acquireSenders.close();
         holderSenders.close();
-        timer.shutdown();
-        threads.close();
     }
 
     private RequestQueue<RoutedCall, Object> queue(QueueKind kind) {
@@ -180,30 +161,28 @@ public final class PooledScriptExecutor implements AsyncScriptExecutor {
     }
 
     private void execute(ScriptBatch batch) {
-        RedisConnection connection = borrow(batch.deadline());
-        useAndReturn(connection, () -> {
-            requireTime(batch.deadline());
+        withConnection(batch.deadline(), connection -> {
             batch.write(connection);
             batch.read(connection);
+            return batch;
         });
-    }
-
-    private RedisConnection borrow(Deadline deadline) {
-        if (serverCheck.isPending()) {
-            serverCheck.run(pool, deadline);
-        }
-        return pool.borrow(deadline);
     }
 
     /**
      * Runs work on a connection and gives the connection back: to the pool, or closed if unread replies may follow. After an error
      * that concerns the server, and not only the request, the idle connections are closed too.
      */
-    private void useAndReturn(RedisConnection connection, Runnable work) {
+    private <T> T withConnection(Deadline deadline, Function<RedisConnection, T> work) {
+        if (serverCheck.isPending()) {
+            serverCheck.run(pool, deadline);
+        }
+        RedisConnection connection = pool.borrow(deadline);
         boolean reusable = false;
         try {
-            work.run();
+            requireTime(deadline);
+            T result = work.apply(connection);
             reusable = true;
+            return result;
         } catch (LockBackendException | JedisDataException e) {
             LockBackendException failure = e instanceof JedisDataException error
                     ? RedisErrors.refused(place(), error)

@@ -1,91 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.spi.LockClock.Scheduled;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Runs the senders of one queue, so that a request does not wait for the start of a thread. The JVM starts one thread at a time, which
  * takes seconds if processor time is short and the application starts many. Thread-safe.
  *
- * <p>The first thread stays from one renewal to the next. While it is busy, further threads are started in the background, and the
- * thread that is free first runs the sender.
+ * <p>The first thread and that of the timer stay from one renewal to the next. While no thread is idle, the timer starts further ones,
+ * and the thread that is free first runs the sender.
  */
 final class SenderThreads implements Executor, AutoCloseable {
 
     /** Longer than the usual time between two renewals. */
-    static final Duration KEEP_ALIVE = Duration.ofMinutes(1);
+    private static final Duration KEEP_ALIVE = Duration.ofMinutes(1);
 
-    private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
-    private final AtomicInteger unfinished = new AtomicInteger();
-    private final ThreadPoolExecutor first;
-    private final ThreadPoolExecutor further;
-    private final Executor starter;
+    private static final Duration KEEP_FURTHER_ALIVE = Duration.ofSeconds(1);
+    private static final String JOB = "sender";
 
-    /**
-     * Starts no thread yet.
-     *
-     * @param starter starts the further threads
-     */
-    SenderThreads(ThreadFactory threads, Executor starter) {
-        this.first = new ThreadPoolExecutor(0, 1, KEEP_ALIVE.toNanos(), TimeUnit.NANOSECONDS, waiting, threads);
-        this.further =
-                new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
-        this.starter = starter;
+    private final BackendThreads threads;
+
+    @GuardedBy("this")
+    private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+    /** Each idle thread waits for one of these futures. */
+    @GuardedBy("this")
+    private final Queue<CompletableFuture<Runnable>> idle = new ArrayDeque<>();
+
+    @GuardedBy("this")
+    private boolean hasFirst;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    SenderThreads(BackendThreads threads) {
+        this.threads = threads;
     }
 
     @Override
-    public void execute(Runnable sender) {
-        Runnable counted = () -> {
-            try {
-                sender.run();
-            } finally {
-                unfinished.decrementAndGet();
-            }
-        };
-        try {
-            first.execute(counted);
-        } catch (OutOfMemoryError noThread) {
-            if (waiting.remove(counted)) {
-                throw new RejectedExecutionException(noThread);
-            }
+    public synchronized void execute(Runnable sender) {
+        if (closed) {
+            throw new RejectedExecutionException("the connections are closed");
         }
-        if (unfinished.incrementAndGet() > 1 && !further.getQueue().offer(this::runWaiting)) {
-            tryExecute(starter, this::startFurther);
+        if (!idle.isEmpty()) {
+            idle.remove().complete(sender);
+            return;
         }
-    }
-
-    private void startFurther() {
-        if (!waiting.isEmpty()) {
-            tryExecute(further, this::runWaiting);
+        if (hasFirst) {
+            threads.after(Duration.ZERO, this::startFurther);
+        } else {
+            threads.pool(JOB).execute(this::serveAsFirst);
+            hasFirst = true;
         }
-    }
-
-    private void runWaiting() {
-        Optional.ofNullable(waiting.poll()).ifPresent(Runnable::run);
-    }
-
-    private static void tryExecute(Executor executor, Runnable task) {
-        try {
-            executor.execute(task);
-        } catch (RejectedExecutionException | OutOfMemoryError ignored) {
-            // the first thread runs the sender when it is free
-        }
+        waiting.add(sender);
     }
 
     /** Accepts no more senders. Those that were accepted still run. */
     @Override
-    public void close() {
-        first.shutdown();
-        further.shutdown();
+    public synchronized void close() {
+        closed = true;
+        while (!idle.isEmpty()) {
+            idle.remove().complete(() -> {});
+        }
+    }
+
+    /** If no thread starts, the first one runs the sender when it is free. */
+    private void startFurther() {
+        synchronized (this) {
+            if (waiting.isEmpty()) {
+                return;
+            }
+        }
+        threads.tryExecute(JOB, () -> serve(KEEP_FURTHER_ALIVE));
+    }
+
+    private void serveAsFirst() {
+        try {
+            serve(KEEP_ALIVE);
+        } finally {
+            synchronized (this) {
+                hasFirst = false;
+            }
+        }
+    }
+
+    private void serve(Duration keepAlive) {
+        for (Optional<Runnable> sender = next(keepAlive); sender.isPresent(); sender = next(keepAlive)) {
+            sender.get().run();
+        }
+    }
+
+    /** Returns empty if the thread must end. */
+    private Optional<Runnable> next(Duration keepAlive) {
+        CompletableFuture<Runnable> sender = new CompletableFuture<>();
+        synchronized (this) {
+            if (closed || !waiting.isEmpty()) {
+                return Optional.ofNullable(waiting.poll());
+            }
+            idle.add(sender);
+        }
+        // the timer keeps its thread while it has a task
+        Optional<Scheduled> keepsTimer = threads.after(keepAlive, () -> {});
+        threads.await(sender, keepAlive);
+        keepsTimer.ifPresent(Scheduled::cancel);
+        synchronized (this) {
+            return idle.remove(sender) ? Optional.empty() : Optional.of(sender.join());
+        }
     }
 }

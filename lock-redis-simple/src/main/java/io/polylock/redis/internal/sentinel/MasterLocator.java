@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.sentinel;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.redis.internal.connection.ConnectionSettings;
+import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Finds the master of a service by asking sentinels:
@@ -45,15 +46,14 @@ import java.util.function.Consumer;
 public final class MasterLocator implements AutoCloseable {
 
     /** The least time between two queries, so that many failed requests cause one query. */
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final Duration PAUSE = Duration.ofMillis(200);
 
     /** The pause after no sentinel answered, so that not every request waits for them. */
-    private static final long UNREACHABLE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration UNREACHABLE_PAUSE = Duration.ofSeconds(1);
 
-    private static final Duration LEAST_TIME_LIMIT = Duration.ofMillis(50);
-
+    private final BackendThreads threads;
     private final String service;
-    private final ConnectionSettings settings;
+    private final Function<Host, Sentinel> sentinelAt;
     private final SentinelWatch watch;
     private final List<Consumer<Host>> listeners = new CopyOnWriteArrayList<>();
     private final ReentrantLock queryLock = new ReentrantLock(true);
@@ -64,26 +64,27 @@ public final class MasterLocator implements AutoCloseable {
     private volatile Optional<Master> known = Optional.empty();
     private volatile boolean suspected;
 
-    // guarded by queryLock
-    private long lastQueryNanos;
+    /** The end of the pause after the last query. */
+    @GuardedBy("queryLock")
+    private Deadline endOfPause;
+
+    @GuardedBy("queryLock")
     private boolean unreachable;
 
     /**
      * Creates a locator without connecting.
      *
      * @param service the name of the master in the configuration of the sentinels
-     * @param settings the settings for connections to a sentinel
+     * @param sentinelAt creates a client of a sentinel, which is closed after its use
      */
-    public MasterLocator(List<Host> sentinels, String service, ConnectionSettings settings) {
+    public MasterLocator(
+            BackendThreads threads, List<Host> sentinels, String service, Function<Host, Sentinel> sentinelAt) {
+        this.threads = threads;
         this.sentinels = new CopyOnWriteArrayList<>(sentinels);
         this.service = service;
-        this.settings = settings;
-        this.watch = new SentinelWatch(
-                sentinels,
-                service,
-                settings,
-                () -> known.orElseThrow(),
-                (before, named) -> replace(Optional.of(before), named));
+        this.sentinelAt = sentinelAt;
+        this.endOfPause = threads.deadlineIn(Duration.ZERO);
+        this.watch = new SentinelWatch(threads, sentinels, sentinelAt, this);
     }
 
     /** Adds a listener for each new master. It must return quickly. */
@@ -92,8 +93,8 @@ public final class MasterLocator implements AutoCloseable {
     }
 
     /** The master that the sentinels named last. */
-    Optional<Host> known() {
-        return known.map(Master::server);
+    Optional<Master> known() {
+        return known;
     }
 
     /**
@@ -103,36 +104,31 @@ public final class MasterLocator implements AutoCloseable {
      *     sentinels
      */
     public Host master(Deadline deadline) {
-        Optional<Host> before = known();
-        if (before.isPresent() && !suspected) {
-            watch.start();
-            return before.get();
+        if (known.isEmpty() || suspected) {
+            // sentinels that do not answer must leave time for the request to the known master
+            Deadline queryDeadline = known.isPresent() ? MasterQueries.share(threads, deadline, 2) : deadline;
+            MasterQueries.lock(queryLock, threads.remaining(queryDeadline), place());
+            try {
+                refresh(queryDeadline);
+            } finally {
+                queryLock.unlock();
+            }
         }
-        // sentinels that do not answer must leave time for the request to the known master
-        Deadline queryDeadline = before.isPresent() ? deadline.share(2, LEAST_TIME_LIMIT) : deadline;
-        if (!tryLock(queryDeadline)) {
-            throw RedisErrors.noTimeLeft(place());
-        }
-        try {
-            refresh(queryDeadline);
-        } finally {
-            queryLock.unlock();
-        }
-        Host master = known().orElseThrow(() -> RedisErrors.noTimeLeft(place()));
+        Host master = known.orElseThrow(() -> RedisErrors.noTimeLeft(place())).server();
         watch.start();
         return master;
     }
 
     /** Reports that a server did not answer, or refused a request as a replica does. */
     public void suspect(Host server) {
-        if (known().filter(server::equals).isPresent()) {
+        if (isKnown(server)) {
             suspected = true;
         }
     }
 
     String place() {
         String master = "the master '" + service + "' of the sentinels at " + sentinels;
-        return known().map(server -> "Redis at " + server + ", " + master).orElse(master);
+        return known.map(named -> "Redis at " + named.server() + ", " + master).orElse(master);
     }
 
     /** Ends the queries in the background. */
@@ -142,35 +138,30 @@ public final class MasterLocator implements AutoCloseable {
     }
 
     /** Does nothing if another query has replaced the master since this one began, because its answer may be the newer one. */
-    private synchronized void replace(Optional<Master> before, Master named) {
+    synchronized void replace(Optional<Master> before, Master named) {
         if (known.map(Master::server).equals(before.map(Master::server))) {
+            boolean isNew = !isKnown(named.server());
             known = Optional.of(named);
-            if (!named.hasAddressOf(before)) {
+            if (isNew) {
                 suspected = false;
                 listeners.forEach(listener -> listener.accept(named.server()));
             }
         }
     }
 
-    private boolean tryLock(Deadline deadline) {
-        try {
-            // the first call succeeds on an interrupted thread too, which may have to release a lock
-            return queryLock.tryLock() || queryLock.tryLock(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
-        }
+    private boolean isKnown(Host server) {
+        return known.filter(master -> master.server().equals(server)).isPresent();
     }
 
+    @GuardedBy("queryLock")
     private void refresh(Deadline deadline) {
-        if (known.isPresent() && (!suspected || (unreachable && sinceLastQuery() < UNREACHABLE_PAUSE_NANOS))) {
-            return;
-        }
         if (known.isPresent()) {
-            // requests wait meanwhile, because a suspected master may have restarted without data and would grant held
-            // locks
-            LockSupport.parkNanos(Math.min(PAUSE_NANOS - sinceLastQuery(), deadline.remainingNanos()));
+            if (!suspected || (unreachable && !threads.remaining(endOfPause).isZero())) {
+                return;
+            }
+            awaitEndOfPause(deadline);
         }
-        if (deadline.hasPassed()) {
+        if (threads.remaining(deadline).isZero()) {
             throw RedisErrors.noTimeLeft(place());
         }
         try {
@@ -182,12 +173,20 @@ public final class MasterLocator implements AutoCloseable {
                 throw e;
             }
         } finally {
-            lastQueryNanos = System.nanoTime();
+            endOfPause = threads.deadlineIn(unreachable ? UNREACHABLE_PAUSE : PAUSE);
         }
     }
 
-    private long sinceLastQuery() {
-        return System.nanoTime() - lastQueryNanos;
+    /** Requests wait meanwhile, because a suspected master may have restarted without data and would grant held locks. */
+    @GuardedBy("queryLock")
+    private void awaitEndOfPause(Deadline deadline) {
+        try {
+            threads.clock()
+                    .newPause()
+                    .await(threads.remaining(endOfPause.nanos() - deadline.nanos() < 0 ? endOfPause : deadline));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /**
@@ -195,6 +194,7 @@ public final class MasterLocator implements AutoCloseable {
      *
      * @throws LockBackendException if none answered, or if the time was over before all were asked and none had named a new master
      */
+    @GuardedBy("queryLock")
     private Optional<Master> findChangedMaster(Deadline deadline) {
         unreachable = false;
         List<Host> failing = sentinels.stream().filter(watch::isFailing).toList();
@@ -206,14 +206,14 @@ public final class MasterLocator implements AutoCloseable {
         Optional<Master> first = Optional.empty();
         boolean confirmed = false;
         int answers = 0;
-        for (int i = 0; i < inOrder.size() && !deadline.hasPassed(); i++) {
+        for (int i = 0; i < inOrder.size() && !threads.remaining(deadline).isZero(); i++) {
             Host address = inOrder.get(i);
             if (confirmed && failing.contains(address)) {
                 return Optional.empty(); // the rest would only delay the request; the watch goes on asking them
             }
             // a sentinel that does not answer must leave time for the other ones, and for the request
-            Deadline share = deadline.share(inOrder.size() - i + 1, LEAST_TIME_LIMIT);
-            try (Sentinel sentinel = new Sentinel(address, service, settings)) {
+            Deadline share = MasterQueries.share(threads, deadline, inOrder.size() - i + 1);
+            try (Sentinel sentinel = sentinelAt.apply(address)) {
                 Master named = sentinel.master(share);
                 answers++;
                 if (known.isEmpty()) {
@@ -222,9 +222,9 @@ public final class MasterLocator implements AutoCloseable {
                     if (answers > inOrder.size() / 2) {
                         break;
                     }
-                } else if (named.isOlderThan(known)) {
+                } else if (named.epoch() < known.get().epoch()) {
                     older = older.isEmpty() && sentinel.hasQuorum(share) ? Optional.of(named) : older;
-                } else if (named.hasAddressOf(known)) {
+                } else if (isKnown(named.server())) {
                     confirmed = true;
                 } else {
                     return Optional.of(named);
@@ -243,7 +243,7 @@ public final class MasterLocator implements AutoCloseable {
             return confirmed ? Optional.empty() : older;
         }
         // after the deadline the last sentinel may have had too little time to answer
-        unreachable = allAsked && answers == 0 && !deadline.hasPassed();
+        unreachable = allAsked && answers == 0 && !threads.remaining(deadline).isZero();
         throw known.isEmpty() || unreachable ? noAnswer(failures) : RedisErrors.noTimeLeft(place());
     }
 

@@ -1,142 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.sentinel;
 
-import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
-import io.polylock.redis.internal.connection.ConnectionSettings;
-import io.polylock.redis.internal.connection.DirectConnectionPool;
-import io.polylock.redis.internal.connection.RedisConnection;
-import io.polylock.redis.internal.script.RedisErrors;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
-import redis.clients.jedis.CommandArguments;
-import redis.clients.jedis.Protocol.Command;
-import redis.clients.jedis.exceptions.JedisDataException;
 
-/** Queries one sentinel about a service, and keeps the connection for the next query. Thread-safe. */
-final class Sentinel implements AutoCloseable {
-
-    private final Host address;
-    private final String service;
-    private final DirectConnectionPool pool;
-
-    /**
-     * Creates the object without connecting.
-     *
-     * @param service the name of the master in the configuration of the sentinel
-     */
-    Sentinel(Host address, String service, ConnectionSettings settings) {
-        this.address = address;
-        this.service = service;
-        this.pool = new DirectConnectionPool("the sentinel at " + address, address, settings);
-    }
+/** The questions to one sentinel about a service. Thread-safe. */
+public interface Sentinel extends AutoCloseable {
 
     /**
      * The master that a sentinel named.
      *
      * @param epoch the version of the sentinel's configuration, which grows with each failover
      */
-    record Master(Host server, long epoch) {
-
-        boolean isOlderThan(Optional<Master> other) {
-            return other.filter(each -> epoch < each.epoch).isPresent();
-        }
-
-        boolean hasAddressOf(Optional<Master> other) {
-            return other.filter(each -> server.equals(each.server)).isPresent();
-        }
-    }
+    record Master(Host server, long epoch) {}
 
     /**
      * Finds the master.
      *
      * @throws LockBackendException if the sentinel does not name one
      */
-    Master master(Deadline deadline) {
-        // only the first command names the new master while the replicas are being reconfigured; only the second has
-        // the epoch
-        List<Object> replies = query(deadline, "GET-MASTER-ADDR-BY-NAME", "MASTER");
-        return parse(replies.get(0), replies.get(1));
-    }
+    Master master(Deadline deadline);
 
     /** Returns whether the sentinel reaches a majority of the sentinels, which could elect a master. */
-    boolean hasQuorum(Deadline deadline) {
-        try {
-            return !query(deadline, "CKQUORUM").isEmpty();
-        } catch (LockBackendException noQuorum) {
-            return false;
-        }
-    }
-
-    Host address() {
-        return address;
-    }
+    boolean hasQuorum(Deadline deadline);
 
     @Override
-    public void close() {
-        pool.close();
-    }
-
-    private String place() {
-        return pool.place();
-    }
-
-    private List<Object> query(Deadline deadline, String... subcommands) {
-        RedisConnection connection = pool.borrow(deadline);
-        boolean answered = false;
-        try {
-            connection.setDeadline(deadline);
-            for (String subcommand : subcommands) {
-                connection.send(
-                        new CommandArguments(Command.SENTINEL).add(subcommand).add(service));
-            }
-            List<Object> replies = new ArrayList<>();
-            while (replies.size() < subcommands.length) {
-                replies.add(connection.receive());
-            }
-            answered = true;
-            return replies;
-        } catch (JedisDataException e) {
-            throw String.valueOf(e.getMessage()).startsWith("ERR No such master")
-                    ? new LockBackendException(Outcome.REFUSED, place() + " knows no master '" + service + "'", e)
-                    : RedisErrors.refused(place(), e);
-        } catch (RuntimeException e) {
-            if (!RedisErrors.isTimeout(e)) {
-                pool.failIfServerExpectsTls(deadline);
-            }
-            throw RedisErrors.noConnection(place(), e);
-        } finally {
-            if (answered) {
-                pool.release(connection);
-            } else {
-                pool.discard(connection);
-            }
-        }
-    }
-
-    private Master parse(Object addressReply, Object masterReply) {
-        Map<String, String> fields = new HashMap<>();
-        if (masterReply instanceof List<?> parts) {
-            for (int i = 0; i + 1 < parts.size(); i += 2) {
-                fields.put(ReplyValues.text(parts.get(i)), ReplyValues.text(parts.get(i + 1)));
-            }
-        }
-        String epoch = fields.getOrDefault("config-epoch", "");
-        if (addressReply instanceof List<?> parts && parts.size() == 2 && epoch.matches("[0-9]{1,18}")) {
-            String port = ReplyValues.text(parts.get(1));
-            if (port.matches("[0-9]{1,5}")) {
-                return new Master(
-                        new Host(ReplyValues.text(parts.get(0)), OptionalInt.of(Integer.parseInt(port))),
-                        Long.parseLong(epoch));
-            }
-        }
-        throw new LockBackendException(Outcome.NOT_APPLIED, place() + " does not name the address of the master");
-    }
+    void close();
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.sentinel;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
@@ -11,12 +12,13 @@ import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import redis.clients.jedis.CommandArguments;
-import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
@@ -36,63 +38,20 @@ public final class SentinelConnectionPool implements ConnectionPool {
     private final MasterLocator locator;
     private final Function<Host, DirectConnectionPool> poolFactory;
 
-    // guarded by this
+    private final Map<RedisConnection, Server> borrowed = new ConcurrentHashMap<>();
+
+    @GuardedBy("this")
     private Optional<Server> current = Optional.empty();
+
+    @GuardedBy("this")
     private boolean closed;
 
-    /** A server that is or was the master, and its borrowed connections. */
-    private static final class Server {
-
-        private final Object contactCheck = new Object();
-
-        private final Host address;
-        private final DirectConnectionPool pool;
-        private final Set<MasterConnection> borrowed = ConcurrentHashMap.newKeySet();
-        private volatile boolean replaced;
-        private volatile boolean verified;
-
-        Server(Host address, DirectConnectionPool pool) {
-            this.address = address;
-            this.pool = pool;
-        }
-
-        boolean isAt(Host other) {
-            return address.equals(other);
-        }
-
-        void replace() {
-            replaced = true;
-            pool.close();
-            borrowed.forEach(RedisConnection::abort);
-        }
-    }
-
-    /** A borrowed connection and its server. Compared by identity. */
-    private static final class MasterConnection implements RedisConnection {
-
-        private final RedisConnection connection;
-        private final Server server;
-
-        MasterConnection(RedisConnection connection, Server server) {
-            this.connection = connection;
-            this.server = server;
-        }
-
-        @Override
-        public Connection connection() {
-            return connection.connection();
-        }
-
-        @Override
-        public void setDeadline(Deadline deadline) {
-            connection.setDeadline(deadline);
-        }
-
-        @Override
-        public void abort() {
-            connection.abort();
-        }
-    }
+    /**
+     * A server that is or was the master.
+     *
+     * @param verified whether its role was read
+     */
+    private record Server(Host address, DirectConnectionPool pool, AtomicBoolean verified) {}
 
     /**
      * Creates a pool without connecting.
@@ -116,7 +75,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
                 throw e;
             }
             Host master = locator.master(deadline);
-            if (server.isAt(master)) {
+            if (server.address.equals(master)) {
                 // the sentinels may not have noticed the failure yet, and the server may restart without data before
                 // the next request
                 locator.suspect(master);
@@ -128,7 +87,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     /** One step, because another request would otherwise find neither the closed connection nor the suspicion. */
     private void suspectAfterLostContact(Server server) {
-        synchronized (server.contactCheck) {
+        synchronized (server.pool) {
             if (server.pool.hasLostContact()) {
                 locator.suspect(server.address);
             }
@@ -137,30 +96,27 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public void release(RedisConnection connection) {
-        MasterConnection borrowed = (MasterConnection) connection;
-        borrowed.server.borrowed.remove(borrowed);
-        borrowed.server.pool.release(borrowed.connection);
+        giveBack(connection).pool.release(connection);
     }
 
     /** Suspects the master, because a connection is discarded after a request without a reply, or after the error of a replica. */
     @Override
     public void discard(RedisConnection connection) {
-        discardRefused(connection);
-        locator.suspect(((MasterConnection) connection).server.address);
+        Server server = giveBack(connection);
+        server.pool.discard(connection);
+        locator.suspect(server.address);
     }
 
     @Override
     public void discardRefused(RedisConnection connection) {
-        MasterConnection borrowed = (MasterConnection) connection;
-        borrowed.server.borrowed.remove(borrowed);
-        borrowed.server.pool.discard(borrowed.connection);
+        giveBack(connection).pool.discard(connection);
     }
 
     @Override
     public void discardIdle(RedisConnection failed) {
-        MasterConnection borrowed = (MasterConnection) failed;
-        borrowed.server.pool.discardIdle(borrowed.connection);
-        locator.suspect(borrowed.server.address);
+        Server server = Objects.requireNonNull(borrowed.get(failed));
+        server.pool.discardIdle(failed);
+        locator.suspect(server.address);
     }
 
     @Override
@@ -180,40 +136,41 @@ public final class SentinelConnectionPool implements ConnectionPool {
         current.ifPresent(server -> server.pool.close());
     }
 
+    private Server giveBack(RedisConnection connection) {
+        return Objects.requireNonNull(borrowed.remove(connection));
+    }
+
     private RedisConnection borrow(Server server, Deadline deadline) {
-        MasterConnection connection = new MasterConnection(connect(server, deadline), server);
-        server.borrowed.add(connection);
-        if (!server.verified) {
-            requireMaster(connection, deadline);
-        }
-        if (server.replaced) { // replace() may have run before this connection was added
+        RedisConnection connection = connect(server, deadline);
+        borrowed.put(connection, server);
+        try {
+            if (!server.verified.get() && isReplica(connection, deadline)) {
+                throw RedisErrors.noConnection(place(), new IOException(server.address + " is a replica"));
+            }
+            server.verified.set(true);
+            if (current()
+                    .filter(server::equals)
+                    .isEmpty()) { // it may have been replaced before this connection was added
+                throw RedisErrors.noConnection(place(), new IOException(server.address + " is no longer the master"));
+            }
+            return connection;
+        } catch (RuntimeException | Error e) {
             discard(connection);
-            throw RedisErrors.noConnection(place(), new IOException(server.address + " is no longer the master"));
+            throw e;
         }
-        return connection;
     }
 
     /** Reads the role of a server once. If it becomes a replica later, it rejects every script, because each contains a write. */
-    private void requireMaster(MasterConnection connection, Deadline deadline) {
-        String role = "";
-        boolean answered = false;
+    private boolean isReplica(RedisConnection connection, Deadline deadline) {
         try {
-            Object reply = connection.exchange(new CommandArguments(Command.ROLE), deadline);
-            role = reply instanceof List<?> parts && !parts.isEmpty() ? ReplyValues.text(parts.get(0)) : "";
-            answered = true;
+            return connection.exchange(new CommandArguments(Command.ROLE), deadline) instanceof List<?> parts
+                    && !parts.isEmpty()
+                    && ReplyValues.text(parts.get(0)).equals("slave");
         } catch (JedisDataException notPermitted) {
-            answered = true;
+            return false;
         } catch (JedisException e) {
             throw RedisErrors.noConnection(place(), e);
-        } finally {
-            if (!answered || role.equals("slave")) {
-                discard(connection);
-            }
         }
-        if (role.equals("slave")) {
-            throw RedisErrors.noConnection(place(), new IOException(connection.server.address + " is a replica"));
-        }
-        connection.server.verified = true;
     }
 
     private RedisConnection connect(Server server, Deadline deadline) {
@@ -232,9 +189,10 @@ public final class SentinelConnectionPool implements ConnectionPool {
     }
 
     private synchronized Server server(Host found) {
-        Host master = locator.known().orElse(found); // may have changed since the caller read it
+        Host master =
+                locator.known().map(Sentinel.Master::server).orElse(found); // may have changed since the caller read it
         replaceUnless(master);
-        Server server = current.orElseGet(() -> new Server(master, poolFactory.apply(master)));
+        Server server = current.orElseGet(() -> new Server(master, poolFactory.apply(master), new AtomicBoolean()));
         current = Optional.of(server);
         if (closed) {
             server.pool.close();
@@ -243,8 +201,9 @@ public final class SentinelConnectionPool implements ConnectionPool {
     }
 
     private synchronized void replaceUnless(Host master) {
-        if (current.filter(server -> !server.isAt(master)).isPresent()) {
-            current.get().replace();
+        if (current.isPresent() && !current.get().address.equals(master)) {
+            current.get().pool.close();
+            borrowed.keySet().forEach(RedisConnection::abort);
             current = Optional.empty();
         }
     }

@@ -3,18 +3,19 @@ package io.polylock.redis.internal.sentinel;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.Polling;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.spi.BackendUrl.Host;
-import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * Asks each sentinel for the master every 200 ms, because a former master goes on granting locks without an error until a sentinel
@@ -29,35 +30,27 @@ final class SentinelWatch implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
-    private final List<Sentinel> sentinels;
-    private final Supplier<Master> known;
-    private final BiConsumer<Master, Master> replace;
+    private final BackendThreads threads;
+    private final MasterLocator locator;
+    private final List<Sentinel> sentinels = new ArrayList<>();
+    private final List<Polling> pollings = new ArrayList<>();
     private final Set<Host> failing = ConcurrentHashMap.newKeySet();
-    private final Polling polling = new Polling("polylock-redis-sentinel");
 
-    /**
-     * Creates a watch without connecting.
-     *
-     * @param known returns the master that requests go to
-     * @param replace receives that master and its successor
-     */
+    /** Creates a watch without connecting. */
     SentinelWatch(
-            List<Host> addresses,
-            String service,
-            ConnectionSettings settings,
-            Supplier<Master> known,
-            BiConsumer<Master, Master> replace) {
-        this.sentinels = addresses.stream()
-                .distinct()
-                .map(address -> new Sentinel(address, service, settings.withPool(addresses.size())))
-                .toList();
-        this.known = known;
-        this.replace = replace;
+            BackendThreads threads, List<Host> addresses, Function<Host, Sentinel> sentinelAt, MasterLocator locator) {
+        this.threads = threads;
+        this.locator = locator;
+        for (Host address : new LinkedHashSet<>(addresses)) {
+            Sentinel sentinel = sentinelAt.apply(address);
+            sentinels.add(sentinel);
+            pollings.add(new Polling(threads, "sentinel", PAUSE, () -> poll(address, sentinel)));
+        }
     }
 
     /** Starts the queries, unless they are running. A master must be known. */
     void start() {
-        sentinels.forEach(sentinel -> polling.start(sentinel, PAUSE, () -> poll(sentinel)));
+        pollings.forEach(Polling::start);
     }
 
     /** Returns whether the last query to a sentinel failed. */
@@ -67,42 +60,43 @@ final class SentinelWatch implements AutoCloseable {
 
     @Override
     public void close() {
-        polling.close();
+        pollings.forEach(Polling::close);
         sentinels.forEach(Sentinel::close);
     }
 
-    private void poll(Sentinel sentinel) {
-        Master before = known.get();
-        Master named = ask(sentinel);
+    private void poll(Host address, Sentinel sentinel) {
+        Master before = locator.known().orElseThrow();
+        Master named = ask(address, sentinel);
         if (named.epoch() > before.epoch() || (!named.server().equals(before.server()) && isAgreed(sentinel, named))) {
-            replace.accept(before, named);
+            locator.replace(Optional.of(before), named);
         }
     }
 
-    private Master ask(Sentinel sentinel) {
+    private Master ask(Host address, Sentinel sentinel) {
         try {
-            Master named = sentinel.master(Deadline.in(TIME_LIMIT));
-            failing.remove(sentinel.address());
+            Master named = sentinel.master(threads.deadlineIn(TIME_LIMIT));
+            failing.remove(address);
             return named;
         } catch (LockBackendException e) {
-            if (failing.add(sentinel.address()) && failing.size() == sentinels.size()) {
+            if (failing.add(address) && failing.size() == sentinels.size()) {
                 SafeLog.log(
                         Level.WARNING,
                         "no sentinel answers, so locks stay on Redis at "
-                                + known.get().server() + " and a failover is not noticed: " + e.getMessage());
+                                + locator.known().orElseThrow().server() + " and a failover is not noticed: "
+                                + e.getMessage());
             }
             throw e;
         }
     }
 
     private boolean isAgreed(Sentinel sentinel, Master named) {
-        return sentinel.hasQuorum(Deadline.in(TIME_LIMIT))
+        return sentinel.hasQuorum(threads.deadlineIn(TIME_LIMIT))
                 && sentinels.stream().noneMatch(other -> contradicts(other, named));
     }
 
-    private static boolean contradicts(Sentinel sentinel, Master named) {
+    private boolean contradicts(Sentinel sentinel, Master named) {
         try {
-            return !sentinel.master(Deadline.in(TIME_LIMIT)).server().equals(named.server());
+            return !sentinel.master(threads.deadlineIn(TIME_LIMIT)).server().equals(named.server());
         } catch (LockBackendException noAnswer) {
             return false;
         }

@@ -3,7 +3,6 @@ package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
@@ -17,15 +16,14 @@ import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -44,16 +42,26 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     private final ClosableScriptExecutor executor;
     private final SignalSubscriptions subscriptions = new SignalSubscriptions();
     private final RecentValues<Duration> contendedReleases = new RecentValues<>();
-    private final String ownChannels = "polylock:" + UUID.randomUUID();
-    private final ScheduledThreadPoolExecutor scheduler = scheduler();
+    private final SignalContext context;
     private final SignalSubscriber subscriber;
 
-    public RedisReleaseSignals(RedisKeys keys, ClosableScriptExecutor executor, SignalSubscriber.Factory factory) {
+    /**
+     * Creates the feature without connecting.
+     *
+     * @param factory creates the subscriber
+     */
+    public RedisReleaseSignals(
+            BackendThreads threads,
+            RedisKeys keys,
+            ClosableScriptExecutor executor,
+            Function<SignalContext, SignalSubscriber> factory) {
         this.keys = keys;
         this.calls = new ScriptCalls(keys);
         this.replies = new ReplyParser(keys);
         this.executor = executor;
-        this.subscriber = factory.create(ownChannels, scheduler, new MessageListener());
+        this.context = new SignalContext(
+                threads, "polylock:" + UUID.randomUUID(), SignalContext.Timeouts.DEFAULT, new MessageListener());
+        this.subscriber = factory.apply(context);
         executor.setLossListener(subscriber::suspect);
     }
 
@@ -63,19 +71,18 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         Deadline deadline = Deadline.in(answerWithin);
         String lock = keys.lock(name);
         SignalSubscriptions.Subscriber subscription = subscriptions.add(lock, listener);
-        boolean confirmed = false;
+
         try {
             subscriber.subscribe(lock, deadline);
             Object reply = executor.run(calls.watch(name, subscriber.channel(lock)), QueueKind.ACQUIRE, deadline);
             if (replies.isFree(reply, name, executor.place())) {
-                scheduler.execute(() -> subscription.deliver(SignalListener::released));
+                context.execute(() -> subscription.deliver(SignalListener::released));
             }
-            confirmed = true;
+
             return () -> end(name, subscription);
-        } finally {
-            if (!confirmed) {
-                end(name, subscription);
-            }
+        } catch (RuntimeException | Error e) {
+            end(name, subscription);
+            throw e;
         }
     }
 
@@ -95,7 +102,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         contendedReleases.set(
                 name,
                 signalledChannel
-                        .filter(channel -> !channel.startsWith(ownChannels))
+                        .filter(channel -> !channel.startsWith(context.channel()))
                         .map(other -> TIME_TO_ASK));
     }
 
@@ -117,7 +124,6 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     @Override
     public void close() {
         subscriber.close();
-        scheduler.shutdown();
     }
 
     private void end(LockName name, SignalSubscriptions.Subscriber subscription) {
@@ -129,24 +135,13 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     /** Signals another backend, unless the lock was acquired in the meantime. */
     private void passOnInBackground(LockName name) {
         Deadline deadline = Deadline.in(PASS_ON_TIME_LIMIT);
-        scheduler.execute(() -> {
+        context.execute(() -> {
             try {
                 Object unused = executor.runCleanup(calls.passOn(name), deadline);
             } catch (LockBackendException e) {
                 SafeLog.log(Level.DEBUG, "a release signal was not passed on; the waiting managers will poll", e);
             }
         });
-    }
-
-    private static ScheduledThreadPoolExecutor scheduler() {
-        ScheduledThreadPoolExecutor scheduler =
-                new ScheduledThreadPoolExecutor(1, task -> DaemonThreads.create("polylock-signals-tasks", task));
-        scheduler.setKeepAliveTime(1, TimeUnit.SECONDS);
-        scheduler.allowCoreThreadTimeOut(true);
-        scheduler.setRemoveOnCancelPolicy(true);
-        scheduler.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        scheduler.setRejectedExecutionHandler(new DiscardPolicy());
-        return scheduler;
     }
 
     private final class MessageListener implements SignalSubscriber.Listener {

@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.signal;
 
+import io.polylock.LockBackendException;
+import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
 /**
@@ -30,18 +37,6 @@ public interface SignalSubscriber extends AutoCloseable {
         }
     }
 
-    /** Creates a subscriber. */
-    interface Factory {
-
-        /**
-         * Creates a subscriber without connecting.
-         *
-         * @param channel the name of a channel that no other backend uses
-         * @param scheduler runs short tasks
-         */
-        SignalSubscriber create(String channel, ScheduledExecutorService scheduler, Listener listener);
-    }
-
     /** The channel to which the release of a lock must be published. */
     String channel(String lock);
 
@@ -58,4 +53,30 @@ public interface SignalSubscriber extends AutoCloseable {
     /** Ends the subscriptions without waiting for a server. */
     @Override
     void close();
+
+    /**
+     * Waits until the server has confirmed a subscription.
+     *
+     * @return the reason if the subscription was lost or refused instead
+     * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
+     */
+    static Optional<Throwable> await(CompletableFuture<Void> confirmation, Deadline deadline, String place) {
+        try {
+            confirmation.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+            return Optional.empty();
+        } catch (ExecutionException e) {
+            return Optional.of(Objects.requireNonNullElse(e.getCause(), e));
+        } catch (TimeoutException e) {
+            throw RedisErrors.noConnection(place, e);
+        } catch (InterruptedException e) {
+            throw RedisErrors.interrupted(place, e);
+        }
+    }
+
+    /** The exception for one of the calls that have waited for a subscription in vain. */
+    static LockBackendException failure(Throwable reason, String place) {
+        return reason instanceof LockBackendException known
+                ? new LockBackendException(known.outcome(), String.valueOf(known.getMessage()), known)
+                : RedisErrors.noConnection(place, reason);
+    }
 }

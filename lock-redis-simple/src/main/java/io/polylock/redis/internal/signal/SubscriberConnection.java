@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.signal;
 
-import io.polylock.LockBackendException;
-import io.polylock.internal.support.DaemonThreads;
-import io.polylock.redis.internal.script.RedisErrors;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.Backoff;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock.Scheduled;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import redis.clients.jedis.JedisPubSub;
 
 /**
@@ -31,72 +26,42 @@ import redis.clients.jedis.JedisPubSub;
  */
 public final class SubscriberConnection implements SignalSubscriber {
 
-    private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long LONGEST_PAUSE_MILLIS = 5_000;
-
-    /**
-     * The times after which a connection is checked, and then closed.
-     *
-     * @param idle the time without traffic after which the connection is checked
-     * @param answer the time in which the server must answer a SUBSCRIBE
-     */
-    public record Timeouts(Duration idle, Duration answer) {
-        public static final Timeouts DEFAULT = new Timeouts(Duration.ofSeconds(45), Duration.ofSeconds(2));
-    }
-
     private final SubscriberTransport transport;
-    private final String channel;
-    private final Timeouts timeouts;
-    private final ScheduledExecutorService scheduler;
-    private final Listener listener;
+    private final SignalContext context;
 
-    // guarded by this
+    @GuardedBy("this")
     private Optional<Subscription> current = Optional.empty();
-    private long pauseMillis = FIRST_PAUSE_MILLIS;
-    private Future<?> reconnection = CompletableFuture.completedFuture(null);
+
+    @GuardedBy("this")
+    private final Backoff backoff;
+
+    @GuardedBy("this")
+    private Scheduled reconnection = () -> {};
+
+    @GuardedBy("this")
     private boolean hasGap;
+
+    @GuardedBy("this")
     private boolean closed;
 
-    public SubscriberConnection(
-            SubscriberTransport transport,
-            String channel,
-            Timeouts timeouts,
-            ScheduledExecutorService scheduler,
-            Listener listener) {
+    public SubscriberConnection(SubscriberTransport transport, SignalContext context) {
         this.transport = transport;
-        this.channel = channel;
-        this.timeouts = timeouts;
-        this.scheduler = scheduler;
-        this.listener = listener;
-    }
-
-    /** Creates subscribers with the default timeouts. */
-    public static Factory factory(SubscriberTransport transport) {
-        return (channel, scheduler, listener) ->
-                new SubscriberConnection(transport, channel, Timeouts.DEFAULT, scheduler, listener);
+        this.context = context;
+        this.backoff = new Backoff(context.threads().clock());
     }
 
     /** The same channel for all locks. */
     @Override
     public String channel(String lock) {
-        return channel;
+        return context.channel();
     }
 
     /** Concurrent calls share one connection attempt. */
     @Override
     public void subscribe(String lock, Deadline deadline) {
-        try {
-            open().confirmed.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof LockBackendException failure) {
-                throw new LockBackendException(failure.outcome(), String.valueOf(failure.getMessage()), failure);
-            }
-            throw RedisErrors.noConnection(transport.place(), e.getCause() == null ? e : e.getCause());
-        } catch (TimeoutException e) {
-            throw RedisErrors.noConnection(transport.place(), e);
-        } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(transport.place(), e);
-        }
+        SignalSubscriber.await(open().confirmed, deadline, transport.place()).ifPresent(reason -> {
+            throw SignalSubscriber.failure(reason, transport.place());
+        });
     }
 
     @Override
@@ -129,18 +94,22 @@ public final class SubscriberConnection implements SignalSubscriber {
 
     private synchronized void connect() {
         Subscription subscription = new Subscription();
-        after(timeouts.answer, () -> {
+        context.after(context.timeouts().answer(), () -> {
             if (!subscription.confirmed.isDone()) {
                 endSilent(subscription);
             }
         });
-        DaemonThreads.create("polylock-signals", () -> receive(subscription)).start();
+        context.startReader(() -> receive(subscription));
         current = Optional.of(subscription); // last, so that the next call tries again if no thread could be started
     }
 
     private void receive(Subscription subscription) {
         try {
-            transport.subscribe(subscription, channel, Deadline.in(timeouts.answer), subscription.abort::complete);
+            transport.subscribe(
+                    subscription,
+                    context.channel(),
+                    Deadline.in(context.timeouts().answer()),
+                    subscription.abort::complete);
             ended(subscription, new IllegalStateException("the server ended the subscription"));
         } catch (RuntimeException | Error e) {
             ended(subscription, e);
@@ -158,18 +127,16 @@ public final class SubscriberConnection implements SignalSubscriber {
                 return;
             }
             current = Optional.empty();
-            subscription.nextCheck.cancel(false);
+            subscription.cancelCheck();
             if (subscription.isConfirmed()) {
                 hasGap = true;
-                pauseMillis = FIRST_PAUSE_MILLIS;
+                backoff.reset();
             }
             if (!closed) {
-                // calls may connect before the timer does, and fail: each failure replaces the timer instead of adding
-                // one
-                reconnection.cancel(false);
-                long millis = ThreadLocalRandom.current().nextLong(pauseMillis / 2, pauseMillis + 1);
-                reconnection = schedule(Duration.ofMillis(millis), this::reconnect);
-                pauseMillis = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
+                // calls may connect before the timer does, and fail: each failure replaces the timer
+                // instead of adding one
+                reconnection.cancel();
+                reconnection = context.after(backoff.next(), this::reconnect);
             }
         }
         subscription.confirmed.completeExceptionally(reason);
@@ -183,16 +150,16 @@ public final class SubscriberConnection implements SignalSubscriber {
             try {
                 Subscription unused = open();
             } catch (RuntimeException | Error noThread) {
-                after(Duration.ofMillis(LONGEST_PAUSE_MILLIS), this::reconnect);
+                context.after(Backoff.LONGEST, this::reconnect);
             }
         } else {
             hasGap = false;
-            pauseMillis = FIRST_PAUSE_MILLIS;
+            backoff.reset();
         }
     }
 
     private boolean isNeeded() {
-        return !listener.waitedFor().isEmpty();
+        return !context.listener().waitedFor().isEmpty();
     }
 
     private synchronized boolean endGap() {
@@ -205,12 +172,8 @@ public final class SubscriberConnection implements SignalSubscriber {
         return !closed && current.filter(subscription::equals).isPresent();
     }
 
-    private void after(Duration pause, Runnable task) {
-        Future<?> unused = schedule(pause, task);
-    }
-
-    private Future<?> schedule(Duration pause, Runnable task) {
-        return scheduler.schedule(task, pause.toNanos(), TimeUnit.NANOSECONDS);
+    private long nanoTime() {
+        return context.threads().clock().nanoTime();
     }
 
     /** One connection, from the attempt to open it until its end. */
@@ -218,21 +181,27 @@ public final class SubscriberConnection implements SignalSubscriber {
 
         private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
         private final CompletableFuture<Runnable> abort = new CompletableFuture<>();
-        private volatile long lastTrafficNanos = System.nanoTime();
+        private volatile long lastTrafficNanos = nanoTime();
 
-        // guarded by the SubscriberConnection
+        @GuardedBy("SubscriberConnection.this")
         private boolean checked;
+
+        @GuardedBy("SubscriberConnection.this")
         private boolean suspected;
+
+        @GuardedBy("SubscriberConnection.this")
         private boolean awaitsAnswer;
-        private Future<?> nextCheck = CompletableFuture.completedFuture(null);
+
+        @GuardedBy("SubscriberConnection.this")
+        private Scheduled nextCheck = () -> {};
 
         @Override
         public void onSubscribe(String name, int channels) {
-            lastTrafficNanos = System.nanoTime();
+            lastTrafficNanos = nanoTime();
             if (!isCurrent(this)) {
                 abort();
             } else if (confirmed.complete(null) && endGap()) {
-                listener.gap(lock -> true);
+                context.listener().gap(lock -> true);
             }
         }
 
@@ -241,9 +210,9 @@ public final class SubscriberConnection implements SignalSubscriber {
             if (lock.isEmpty()) {
                 return; // the message of a check, which is no answer to its SUBSCRIBE
             }
-            lastTrafficNanos = System.nanoTime();
+            lastTrafficNanos = nanoTime();
             if (isCurrent(this)) {
-                listener.released(lock);
+                context.listener().released(lock);
             }
         }
 
@@ -258,38 +227,49 @@ public final class SubscriberConnection implements SignalSubscriber {
 
         /** Checks the connection until no call waits any more. */
         void startChecks() {
-            if (!checked) {
-                checked = true;
-                checkAfter(Duration.ZERO, this::check);
+            synchronized (SubscriberConnection.this) {
+                if (!checked) {
+                    checkAfter(Duration.ZERO, this::check);
+                    checked = true;
+                }
             }
         }
 
         /** Checks the connection now, or after a check in progress, or when the next call waits. */
         void suspect() {
-            suspected = true;
-            if (checked && !awaitsAnswer) {
-                checkAfter(Duration.ZERO, this::check);
+            synchronized (SubscriberConnection.this) {
+                suspected = true;
+                if (checked && !awaitsAnswer) {
+                    checkAfter(Duration.ZERO, this::check);
+                }
+            }
+        }
+
+        void cancelCheck() {
+            synchronized (SubscriberConnection.this) {
+                nextCheck.cancel();
             }
         }
 
         private void checkAfter(Duration pause, Runnable check) {
             synchronized (SubscriberConnection.this) {
-                nextCheck.cancel(false);
-                nextCheck = schedule(pause, check);
+                nextCheck.cancel();
+                nextCheck = context.after(pause, check);
             }
         }
 
         private void check() {
             long before = lastTrafficNanos;
             synchronized (SubscriberConnection.this) {
-                Duration left = suspected ? Duration.ZERO : timeouts.idle.minusNanos(System.nanoTime() - before);
+                Duration left =
+                        suspected ? Duration.ZERO : context.timeouts().idle().minusNanos(nanoTime() - before);
                 awaitsAnswer = false;
                 checked = isCurrent(this) && isNeeded();
                 if (!checked) {
                     return;
                 }
                 if (left.toNanos() > 0 || !isConfirmed()) {
-                    checkAfter(left.toNanos() > 0 ? left : timeouts.answer, this::check);
+                    checkAfter(left.toNanos() > 0 ? left : context.timeouts().answer(), this::check);
                     return;
                 }
                 suspected = false;
@@ -297,7 +277,11 @@ public final class SubscriberConnection implements SignalSubscriber {
             }
             subscribeAgain(before);
             // Half of the time until the next check, so that other tasks of this thread get their turn.
-            if (isCurrent(this) && listener.isUnsubscribed(channel, Deadline.in(timeouts.answer.dividedBy(2)))) {
+            if (isCurrent(this)
+                    && context.listener()
+                            .isUnsubscribed(
+                                    context.channel(),
+                                    Deadline.in(context.timeouts().answer().dividedBy(2)))) {
                 endSilent(this);
             }
         }
@@ -305,12 +289,12 @@ public final class SubscriberConnection implements SignalSubscriber {
         /** Uses SUBSCRIBE instead of PING, because it needs no other permission and proves that the subscription still exists. */
         private void subscribeAgain(long before) {
             try {
-                subscribe(channel);
+                subscribe(context.channel());
             } catch (RuntimeException e) {
                 endSilent(this);
                 return;
             }
-            checkAfter(timeouts.answer, () -> {
+            checkAfter(context.timeouts().answer(), () -> {
                 if (lastTrafficNanos == before) {
                     endSilent(this);
                 } else {

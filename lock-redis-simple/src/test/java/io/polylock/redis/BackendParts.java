@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redis;
+
+import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
+import io.polylock.redis.internal.cluster.ClusterTopology;
+import io.polylock.redis.internal.connection.DirectConnectionPool;
+import io.polylock.redis.internal.execution.PooledScriptExecutor;
+import io.polylock.redis.internal.signal.SignalContext;
+import io.polylock.redis.internal.signal.SignalSubscriber;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.BackendUrl.Host;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/** Creates internal parts of the backend of a URL, for tests that assemble them differently. They share one set of threads. */
+final class BackendParts implements AutoCloseable {
+
+    final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
+    final RedisUrl url;
+
+    BackendParts(String url) {
+        this.url = new RedisUrl(BackendUrl.parse(url), Optional.empty(), RedisUrl.Logins.NONE, threads);
+    }
+
+    /** A pool of one connection to the first host. */
+    DirectConnectionPool pool() {
+        return pool(url.hosts().get(0));
+    }
+
+    DirectConnectionPool pool(Host server) {
+        return new DirectConnectionPool(server, url.settings().withPool(1));
+    }
+
+    /** The topology of a cluster, which reaches each node at the address that the function returns for it. */
+    ClusterTopology topology(UnaryOperator<Host> route) {
+        return new ClusterTopology(
+                threads,
+                url.hosts(),
+                node -> new PooledScriptExecutor(
+                        threads,
+                        new DirectConnectionPool(route.apply(node), url.settings()),
+                        url.settings().pool(),
+                        Optional.empty()));
+    }
+
+    /** A subscriber of a cluster that ends unused channels after the given time. */
+    SignalSubscriber subscriber(ClusterTopology topology, Duration unused, SignalSubscriber.Listener listener) {
+        SignalContext.Timeouts usual = SignalContext.Timeouts.DEFAULT;
+        SignalContext.Timeouts timeouts = new SignalContext.Timeouts(usual.idle(), usual.answer(), unused);
+        return new ClusterSignalSubscriber(
+                topology, this::pool, new SignalContext(threads, "polylock:test", timeouts, listener));
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+    }
+}
