@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
@@ -18,10 +17,8 @@ import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.ReplicaAcknowledgement;
 import io.polylock.redis.internal.execution.ScriptExecutor;
-import io.polylock.redis.internal.feature.OneTimeMessage;
 import io.polylock.redis.internal.feature.RedisAsyncQuorumMember;
 import io.polylock.redis.internal.feature.RedisAsyncRequests;
-import io.polylock.redis.internal.feature.RedisHandover;
 import io.polylock.redis.internal.feature.RedisInspection;
 import io.polylock.redis.internal.feature.RedisOperations;
 import io.polylock.redis.internal.feature.RedisQuorumMember;
@@ -40,13 +37,14 @@ import io.polylock.redis.internal.signal.SubscriberTransport;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BackendUrl.Host;
+import io.polylock.spi.Fencing;
+import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ResendingClient;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.Retention;
-import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -189,17 +187,13 @@ record RedisBackendBuilder(
 
     RedisOperations operations(Optional<RedisReleaseSignals> signals) {
         boolean cluster = deployment == DeploymentMode.CLUSTER;
-        OneTimeMessage polling = new OneTimeMessage(
-                Level.INFO,
-                "calls that wait for a lock on " + name + " poll, because "
-                        + (cluster
-                                ? "a client of a cluster has no release signals"
-                                : "no second client was given to withSignals"));
-        OneTimeMessage publishForbidden = new OneTimeMessage(
-                Level.WARNING,
-                "releases of locks on " + name + " wake no waiting manager: this user may not "
-                        + (cluster ? "SPUBLISH, or before Redis 7 PUBLISH," : "PUBLISH")
-                        + " to the channels polylock:*");
+        String polling = "calls that wait for a lock on " + name + " poll, because "
+                + (cluster
+                        ? "a client of a cluster has no release signals"
+                        : "no second client was given to withSignals");
+        String publishForbidden = "releases of locks on " + name + " wake no waiting manager: this user may not "
+                + (cluster ? "SPUBLISH, or before Redis 7 PUBLISH," : "PUBLISH")
+                + " to the channels polylock:*";
         return new RedisOperations(keys(), signals, polling, publishForbidden);
     }
 
@@ -210,14 +204,12 @@ record RedisBackendBuilder(
             Optional<RedisReleaseSignals> signals) {
         RedisKeys keys = keys();
         List<BackendFeature> features = new ArrayList<>();
-        features.add(new RedisHandover(operations, closable));
+        features.add((Fencing & Handover)
+                (giver, heir) -> operations.handOver(giver, heir).run(closable));
         features.add(
                 executor instanceof JedisScriptExecutor
                         ? new GuardedResending()
-                        : new SharedRenewals(
-                                () -> deployment == DeploymentMode.CLUSTER,
-                                (leases, deadline) -> operations.renewAll(leases, closable, deadline),
-                                (locks, deadline) -> operations.probe(locks, closable, deadline)));
+                        : operations.batchRenewal(closable, () -> deployment == DeploymentMode.CLUSTER));
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {
             features.add(new ClusterInspection(keys, cluster, closable));

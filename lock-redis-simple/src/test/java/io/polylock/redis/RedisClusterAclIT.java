@@ -11,8 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.cluster.ClusterTopology;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisCluster;

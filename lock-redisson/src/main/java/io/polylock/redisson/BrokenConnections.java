@@ -19,15 +19,47 @@ import org.redisson.client.protocol.CommandsData;
 import org.redisson.client.protocol.QueueCommand;
 import org.redisson.client.protocol.QueueCommandHolder;
 import org.redisson.client.protocol.RedisCommands;
-import org.redisson.connection.ConnectionsHolder;
 
-/** Finds connections of Redisson that no longer pass on answers, and closes them. Redisson then opens new ones. */
+/**
+ * Finds the connections to one master that no longer pass on answers, and closes them. Redisson then opens new ones. A returned future
+ * completes when the network threads have checked all connections.
+ */
 final class BrokenConnections {
 
-    private BrokenConnections() {}
+    private final Collection<RedisConnection> all;
+    private final Collection<RedisConnection> free;
 
-    /** Closes the broken ones of some connections. The result completes when the network threads have checked all of them. */
-    static Future<?> close(Collection<RedisConnection> connections, Predicate<RedisConnection> isBroken) {
+    /** Both collections are those of Redisson's pool, and change with it. */
+    BrokenConnections(Collection<RedisConnection> all, Collection<RedisConnection> free) {
+        this.all = all;
+        this.free = free;
+    }
+
+    /**
+     * Closes the connections on which an answer is overdue. Otherwise Redisson would use such a connection for the next requests too,
+     * until the answer to a ping is missing. Pings the idle connections, because a firewall may have dropped them too.
+     *
+     * @param parameters those of the request whose answer is missing
+     */
+    void closeSilent(Object[] parameters) {
+        Future<?> unused = close(all, each -> isSilent(each, parameters));
+        Future<?> unusedPings = forEach(free, this::isIdle, this::ping);
+    }
+
+    /** Closes the idle connections, because the address of the master may lead new ones to another server. */
+    Future<?> closeIdle() {
+        return close(free, this::isIdle);
+    }
+
+    /**
+     * Closes the connections whose queue still contains a request that was cancelled before it was written. Redisson 3 leaves it there,
+     * and keeps back later answers.
+     */
+    Future<?> closeBlocked() {
+        return close(all, BrokenConnections::hasUnwrittenRequest);
+    }
+
+    private static Future<?> close(Collection<RedisConnection> connections, Predicate<RedisConnection> isBroken) {
         return forEach(connections, isBroken, RedisConnection::forceFastReconnectAsync);
     }
 
@@ -35,7 +67,7 @@ final class BrokenConnections {
             Collection<RedisConnection> connections,
             Predicate<RedisConnection> condition,
             Consumer<RedisConnection> action) {
-        return CompletableFuture.allOf(connections.stream()
+        return CompletableFuture.allOf(List.copyOf(connections).stream()
                 .map(connection -> CompletableFuture.runAsync(
                         () -> Optional.of(connection).filter(condition).ifPresent(action),
                         // the connection's own thread, so that no answer can arrive in the meantime
@@ -43,30 +75,23 @@ final class BrokenConnections {
                 .toArray(CompletableFuture[]::new));
     }
 
-    /**
-     * Acts on the connections of a pool that nobody uses. The others may carry commands of the application, which Redisson would
-     * send twice if their connection were closed.
-     */
-    static Future<?> forEachIdle(ConnectionsHolder<RedisConnection> pool, Consumer<RedisConnection> action) {
-        Queue<RedisConnection> free = pool.getFreeConnections();
-        return forEach(
-                List.copyOf(free),
-                each -> each.isActive() && each.getCurrentCommandData() == null && free.contains(each),
-                action);
+    /** The other connections may carry commands of the application, which Redisson would send twice if their connection were closed. */
+    private boolean isIdle(RedisConnection connection) {
+        return connection.isActive() && connection.getCurrentCommandData() == null && free.contains(connection);
     }
 
     /** Closes a connection that does not answer a ping within the client's timeout, unless it is in use by then. */
-    static void ping(ConnectionsHolder<RedisConnection> pool, RedisConnection connection) {
+    private void ping(RedisConnection connection) {
         Channel pinged = connection.getChannel();
         connection.async(StringCodec.INSTANCE, RedisCommands.PING).whenComplete((pong, failure) -> {
             if (failure instanceof RedisTimeoutException && pinged.isActive()) {
-                Future<?> unused = close(List.of(connection), pool.getFreeConnections()::contains);
+                Future<?> unused = close(List.of(connection), free::contains);
             }
         });
     }
 
     /** True if an answer is overdue: that to the request with these parameters, or to an earlier one. */
-    static boolean isSilent(RedisConnection connection, Object[] parameters) {
+    private static boolean isSilent(RedisConnection connection, Object[] parameters) {
         QueueCommand oldest = connection.getCurrentCommandData();
         return oldest != null && (oldest.isExecuted() || hasParameters(oldest, parameters));
     }
@@ -78,11 +103,7 @@ final class BrokenConnections {
         return command instanceof CommandData<?, ?> data && data.getParams() == parameters;
     }
 
-    /**
-     * True if the queue still contains a request that was cancelled before it was written. Redisson 3 leaves it there, and keeps back
-     * later answers.
-     */
-    static boolean hasUnwrittenRequest(RedisConnection connection) {
+    private static boolean hasUnwrittenRequest(RedisConnection connection) {
         Queue<QueueCommandHolder> queue =
                 connection.getChannel().attr(CommandsQueue.COMMANDS_QUEUE).get();
         return queue != null

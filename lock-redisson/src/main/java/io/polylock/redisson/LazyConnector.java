@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -17,17 +22,17 @@ import java.util.concurrent.TimeoutException;
 final class LazyConnector implements AutoCloseable {
 
     private final RedissonInternals internals;
+    private final BackendThreads threads;
     private final String place;
     private volatile boolean connected;
     private volatile Optional<Throwable> lastFailure = Optional.empty();
 
-    // guarded by this
-    private Optional<Attempt> attempt = Optional.empty();
+    @GuardedBy("this")
+    private Optional<Future<?>> attempt = Optional.empty();
 
-    private record Attempt(CompletableFuture<Void> result, Thread thread) {}
-
-    LazyConnector(RedissonInternals internals, String place) {
+    LazyConnector(RedissonInternals internals, BackendThreads threads, String place) {
         this.internals = internals;
+        this.threads = threads;
         this.place = place;
         this.connected = !internals.isLazy();
     }
@@ -43,12 +48,14 @@ final class LazyConnector implements AutoCloseable {
         }
         try {
             currentAttempt().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException e) {
+        } catch (ExecutionException | RejectedExecutionException e) {
             throw RedissonErrors.noConnection(place, e);
+        } catch (CancellationException e) {
+            throw RedissonErrors.closedBeforeSending(place, e);
         } catch (TimeoutException e) {
             throw tooLate(e);
         } catch (InterruptedException e) {
-            throw RedissonErrors.interruptedBeforeSending(place, e);
+            throw RequestFailures.interrupted(place, e);
         }
     }
 
@@ -57,30 +64,28 @@ final class LazyConnector implements AutoCloseable {
         return RedissonErrors.notConnectedInTime(place, lastFailure.orElse(timeout));
     }
 
+    /** Interrupts a running attempt. The threads must be closed already, so that no further one starts. */
     @Override
     public synchronized void close() {
-        attempt.ifPresent(current -> current.thread.interrupt());
+        attempt.ifPresent(current -> current.cancel(true));
     }
 
-    private synchronized CompletableFuture<Void> currentAttempt() {
-        if (attempt.filter(current -> !current.result.isDone()).isPresent()) {
-            return attempt.orElseThrow().result;
+    private synchronized Future<?> currentAttempt() {
+        if (attempt.map(Future::isDone).orElse(true)) {
+            FutureTask<Boolean> next = new FutureTask<>(this::connect, true);
+            threads.pool("connecting").execute(next);
+            attempt = Optional.of(next);
         }
-        CompletableFuture<Void> result = new CompletableFuture<>();
-        Thread thread = DaemonThreads.create("polylock-redisson-connecting", () -> connect(result));
-        attempt = Optional.of(new Attempt(result, thread));
-        thread.start();
-        return result;
+        return attempt.orElseThrow();
     }
 
-    private void connect(CompletableFuture<Void> result) {
+    private void connect() {
         try {
             internals.connect();
             connected = true;
-            result.complete(null);
         } catch (RuntimeException | Error e) {
             lastFailure = Optional.of(e);
-            result.completeExceptionally(e);
+            throw e;
         }
     }
 }

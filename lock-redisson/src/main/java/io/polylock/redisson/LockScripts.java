@@ -2,6 +2,7 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.redis.LuaScript;
+import io.polylock.internal.support.redis.ScanPage;
 
 /**
  * The Lua scripts, one for each operation. They use the record of an {@code RLock}: a hash with one field, whose name is the
@@ -18,20 +19,6 @@ import io.polylock.internal.support.redis.LuaScript;
  * </ul>
  */
 final class LockScripts {
-
-    /** The key of the companion holds a foreign value. */
-    static final long FOREIGN_COMPANION = -10;
-
-    /** The fencing counter has reached 2^53. */
-    static final long COUNTER_FULL = -11;
-
-    /** Contended without a time: the reply of HAND_OVER if the lock is free, and of ACQUIRE if readers hold it. */
-    static final long NO_TIME = -1;
-
-    // io.polylock.spi.Ownership
-    static final long HELD = 1;
-    static final long ABSENT = 0;
-    static final long OTHER_OWNER = -1;
 
     /** Held, but an {@code RReadWriteLock} has taken the record too. */
     static final long TAKEN_BY_READ_WRITE_LOCK = -3;
@@ -371,23 +358,7 @@ final class LockScripts {
             return found
             """);
 
-    /**
-     * ARGV: 1 cursor, 2 pattern, 3 the number of keys.
-     * Returns {next cursor, {key, ...}}. Reads at most some 4,000 keys, because a script blocks the server.
-     */
-    static final LuaScript SCAN = LuaScript.of(
-            """
-            local cursor, found, steps = ARGV[1], {}, 0
-            repeat
-              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
-              cursor = page[1]
-              for _, key in ipairs(page[2]) do
-                found[#found + 1] = key
-              end
-              steps = steps + 1
-            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
-            return {cursor, found}
-            """);
+    static final LuaScript SCAN = LuaScript.of(ScanPage.SCAN_KEYS);
 
     /**
      * ARGV: 1 the command that subscribes, 2 the lock's channel, 3 a channel that only a rule for all locks permits. Returns 0 if

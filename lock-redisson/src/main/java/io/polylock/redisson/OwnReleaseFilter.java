@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,7 +17,7 @@ final class OwnReleaseFilter {
 
     private final Duration longestDelay;
 
-    // guarded by this
+    @GuardedBy("this")
     private final Deque<OwnRelease> expected = new ArrayDeque<>();
 
     /**
@@ -51,7 +52,7 @@ final class OwnReleaseFilter {
     /** A release of this client whose message is expected. */
     final class OwnRelease {
 
-        // guarded by OwnReleaseFilter.this
+        // guarded by the filter, which the annotation cannot express for another instance
         private boolean matched;
         private Deadline end = Deadline.in(longestDelay);
 

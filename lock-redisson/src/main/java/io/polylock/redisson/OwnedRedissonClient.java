@@ -2,10 +2,10 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.DaemonThreads;
-import java.util.concurrent.CountDownLatch;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.DefaultNettyHook;
@@ -13,17 +13,18 @@ import org.redisson.config.Config;
 
 /**
  * A Redisson client that the backend has created. It does not keep the JVM alive: its threads are daemons, except for the timer
- * thread, which Redisson creates itself. So a watching thread closes the client when only the timer thread is left.
+ * thread, which Redisson creates itself. So the backend closes the client when only that thread is left.
  */
 final class OwnedRedissonClient implements AutoCloseable {
 
-    private static final long CHECK_MILLIS = 500;
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
     private static final String TIMER_THREAD = "redisson-timer";
     private static final String AFTER_MAIN_THREAD = "DestroyJavaVM";
 
+    /** Not a pool of {@link BackendThreads}, because Redisson's configuration takes only an {@code ExecutorService}. */
     private final ExecutorService threads =
             Executors.newCachedThreadPool(task -> DaemonThreads.create("polylock-redisson", task));
-    private final CountDownLatch closed = new CountDownLatch(1);
+
     private final RedissonClient client;
 
     OwnedRedissonClient(Config config) {
@@ -32,7 +33,6 @@ final class OwnedRedissonClient implements AutoCloseable {
             config.setNettyHook(new HandshakeMonitor());
         }
         this.client = Redisson.create(config);
-        DaemonThreads.create("polylock-redisson-watch", this::closeAfterMain).start();
     }
 
     RedissonClient client() {
@@ -41,7 +41,7 @@ final class OwnedRedissonClient implements AutoCloseable {
 
     @Override
     public void close() {
-        closed.countDown();
+
         try {
             client.shutdown();
         } finally {
@@ -49,16 +49,13 @@ final class OwnedRedissonClient implements AutoCloseable {
         }
     }
 
-    private void closeAfterMain() {
-        try {
-            while (!closed.await(CHECK_MILLIS, TimeUnit.MILLISECONDS)) {
-                if (isOnlyTheTimerLeft()) {
-                    close();
-                }
+    /** Closes the client when the application has ended, unless the threads of its backend are closed before. */
+    void closeAfterMain(BackendThreads backendThreads) {
+        backendThreads.after(CHECK_INTERVAL, () -> {
+            if (!isOnlyTheTimerLeft() || !backendThreads.tryCleanUp("close", this::close)) {
+                closeAfterMain(backendThreads);
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 
     private static boolean isOnlyTheTimerLeft() {

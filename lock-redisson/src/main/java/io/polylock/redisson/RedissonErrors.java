@@ -6,20 +6,14 @@ import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Causes;
+import io.polylock.internal.support.redis.ConnectionErrors;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.internal.support.redis.ServerErrors;
 import java.net.MalformedURLException;
-import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
-import java.security.cert.CertPathBuilderException;
-import java.security.cert.CertPathValidatorException;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertificateNotYetValidException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
-import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.redisson.RedissonShutdownException;
 import org.redisson.client.RedisConnectionException;
 import org.redisson.client.RedisException;
@@ -36,9 +30,6 @@ import org.redisson.client.WriteRedisConnectionException;
 /** Converts failures of Redisson to exceptions with one sentence and the outcome of the request. */
 final class RedissonErrors {
 
-    /** The alerts by which a server refuses the certificate of a client, or its absence. */
-    private static final Pattern REFUSED_CLIENT = Pattern.compile("alert.*(certificate|unknown_ca|handshake_failure)");
-
     private static final ServerErrors SERVER_ERRORS =
             new ServerErrors("the key of the lock, and ~polylock*", "&redisson_lock__channel:*", "+publish +spublish");
 
@@ -46,11 +37,11 @@ final class RedissonErrors {
 
     /** Converts the failure of a request. */
     static LockBackendException of(String place, Throwable failure) {
+        return serverError(place, failure).orElseGet(() -> clientError(place, failure));
+    }
+
+    private static LockBackendException clientError(String place, Throwable failure) {
         Throwable cause = root(failure);
-        Optional<LockBackendException> known = serverError(place, failure);
-        if (known.isPresent()) {
-            return known.get();
-        }
         if (cause instanceof RedissonShutdownException) {
             return unknown(place + ": its client was shut down during a request", cause);
         }
@@ -78,7 +69,7 @@ final class RedissonErrors {
     static LockBackendException notSent(String place, LockBackendException failure) {
         Throwable cause = root(failure);
         if (cause instanceof InterruptedException) {
-            return interruptedBeforeSending(place, cause);
+            return RequestFailures.interrupted(place, cause);
         }
         if (cause instanceof RedissonShutdownException) {
             return shutDown(place);
@@ -95,12 +86,12 @@ final class RedissonErrors {
 
     /** Converts a failure before the request was sent. */
     static LockBackendException noConnection(String place, Throwable failure) {
-        Optional<LockBackendException> known = serverError(place, failure);
-        if (known.isPresent()) {
-            return known.get();
-        }
+        return serverError(place, failure).orElseGet(() -> connectionError(place, failure));
+    }
+
+    private static LockBackendException connectionError(String place, Throwable failure) {
         Throwable cause = root(failure);
-        if (cause instanceof RedisTimeoutException timeout && isWithoutConnection(timeout)) {
+        if (isWithoutConnection(cause)) {
             return noFreeConnection(place, cause);
         }
         if (isInvalidAddress(failure)) {
@@ -135,31 +126,16 @@ final class RedissonErrors {
     }
 
     private static String reason(Throwable failure) {
-        if (has(failure, SslHandshakeTimeoutException.class) || has(failure, NotSslRecordException.class)) {
-            return (has(failure, NotSslRecordException.class)
-                            ? "it does not speak TLS"
-                            : "it does not answer a TLS handshake")
-                    + "; for a connection without TLS, the URL must begin with redisson:// (in a file of Redisson: redis://)";
+        String remedy =
+                "; for a connection without TLS, the URL must begin with redisson:// (in a file of Redisson: redis://)";
+        if (has(failure, NotSslRecordException.class)) {
+            return "it does not speak TLS" + remedy;
         }
-        if (has(failure, UnknownHostException.class)) {
-            return "the host is unknown";
-        }
-        if (has(failure, TimeoutException.class) || has(failure, SocketTimeoutException.class)) {
-            return "no answer in time";
+        if (has(failure, SslHandshakeTimeoutException.class)) {
+            return "it does not answer a TLS handshake" + remedy;
         }
         String text = firstPart(root(failure));
-        if (has(failure, CertificateExpiredException.class) || has(failure, CertificateNotYetValidException.class)) {
-            return "its certificate has expired or is not valid yet: " + text;
-        }
-        if (has(failure, CertPathBuilderException.class) || has(failure, CertPathValidatorException.class)) {
-            return "its certificate is not signed by an authority in the client's trust store";
-        }
-        if (has(failure, CertificateException.class)) {
-            return "its certificate is invalid: " + text;
-        }
-        return has(failure, SSLException.class) && REFUSED_CLIENT.matcher(text).find()
-                ? "it refused the TLS handshake, and may require a valid client certificate: " + text
-                : text;
+        return ConnectionErrors.reason(Causes.of(failure), text).orElse(text);
     }
 
     private static boolean has(Throwable failure, Class<? extends Throwable> type) {
@@ -182,20 +158,11 @@ final class RedissonErrors {
                         + " Redisson, as clusterServersConfig (redisson:file.yaml), or by Config.useClusterServers");
     }
 
-    static LockBackendException noMaster(String place) {
-        return new LockBackendException(Outcome.NOT_APPLIED, place + " has no master at the moment");
-    }
-
     static LockBackendException noAnswer(String place, Throwable cause) {
         return unknown(place + " did not answer in time", cause);
     }
 
-    static LockBackendException noTimeLeft(String place) {
-        return new LockBackendException(
-                Outcome.NOT_APPLIED, "the time limit ended before the request was sent to " + place);
-    }
-
-    static LockBackendException closedBeforeSending(String place, LockBackendException failure) {
+    static LockBackendException closedBeforeSending(String place, Throwable failure) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
                 "the backend of " + place + " was closed before the request was sent",
@@ -207,26 +174,11 @@ final class RedissonErrors {
                 Outcome.REFUSED, place + ": its client was shut down; close the lock manager before its client");
     }
 
-    static LockBackendException unacknowledged(String place) {
-        return new LockBackendException(Outcome.UNKNOWN, unacknowledgedBy(place));
-    }
-
-    /** The same exception if the request to the replicas failed. */
-    static LockBackendException unacknowledged(String place, LockBackendException cause) {
-        return new LockBackendException(
-                Outcome.UNKNOWN, unacknowledgedBy(place) + " (" + cause.getMessage() + ")", cause);
-    }
-
     static LockBackendException unconfirmedMaster(String place, Outcome outcome) {
         return new LockBackendException(
                 outcome,
                 "the master of " + place + " has no replica, and the sentinels do not confirm that it is the master: a"
                         + " failover is running, or they do not reach it, or none of them answers");
-    }
-
-    private static String unacknowledgedBy(String place) {
-        return "no replica of " + place + " acknowledged a lease in time, as checkLockSyncedSlaves requires;"
-                + " raise slavesSyncTimeout, or switch the check off";
     }
 
     /** Restores the interrupt of the thread, which the manager converts to an {@link InterruptedException}. */
@@ -235,27 +187,14 @@ final class RedissonErrors {
         return unknown("interrupted while waiting for " + place, cause);
     }
 
-    /** The same exception for a request that was not sent. */
-    static LockBackendException interruptedBeforeSending(String place, Throwable cause) {
-        Thread.currentThread().interrupt();
-        return new LockBackendException(
-                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + place, cause);
-    }
-
-    static LockBackendException unexpectedReply(String place, String what) {
-        return new LockBackendException(
-                Outcome.UNKNOWN,
-                place + " answered a lock script with " + what + "; whether the request was applied is unknown");
-    }
-
     /** True if the server does not know the digest of a script, so that it has done nothing. */
     static boolean isUnknownScript(LockBackendException failure) {
         return failure.getCause() instanceof RedisNoScriptException;
     }
 
     /** True if Redisson gave up before it wrote the request to its connection. */
-    static boolean isUnwritten(LockBackendException failure) {
-        return failure.getCause() instanceof RedisTimeoutException timeout && isUnwritten(timeout);
+    static boolean isUnwritten(@Nullable Throwable cause) {
+        return isTimeout(cause, "Command still hasn't been written");
     }
 
     /** True if the server has refused a request because it is a replica. */
@@ -265,8 +204,13 @@ final class RedissonErrors {
     }
 
     /** True if Redisson has stopped waiting for a connection of its pool. */
-    static boolean foundNoConnection(LockBackendException failure) {
-        return failure.getCause() instanceof RedisTimeoutException timeout && isWithoutConnection(timeout);
+    static boolean isWithoutConnection(@Nullable Throwable cause) {
+        return !(cause instanceof RedisResponseTimeoutException) && isTimeout(cause, "Unable to acquire connection");
+    }
+
+    private static boolean isTimeout(@Nullable Throwable cause, String beginning) {
+        return cause instanceof RedisTimeoutException
+                && String.valueOf(cause.getMessage()).startsWith(beginning);
     }
 
     /** True if a request was written to a connection and not answered. */
@@ -281,23 +225,22 @@ final class RedissonErrors {
 
     /** The exception for an error of the server, which may be anywhere in the chain of causes. */
     private static Optional<LockBackendException> serverError(String place, Throwable failure) {
-        for (Throwable each : Causes.of(failure).chain()) {
-            if (each instanceof RedisException error) {
-                Optional<ServerErrors.Meaning> meaning = SERVER_ERRORS.meaning(serverMessage(error));
-                if (meaning.isPresent()) {
-                    String message = place + " " + meaning.get().words();
-                    return Optional.of(
-                            quotesSecrets(error)
-                                    ? new LockBackendException(meaning.get().outcome(), message)
-                                    : new LockBackendException(meaning.get().outcome(), message, error));
-                }
-            }
-        }
-        return Optional.empty();
+        return Causes.of(failure).chain().stream()
+                .filter(RedisException.class::isInstance)
+                .flatMap(error -> explain(place, error).stream())
+                .findFirst();
+    }
+
+    private static Optional<LockBackendException> explain(String place, Throwable error) {
+        return SERVER_ERRORS
+                .meaning(serverMessage(error))
+                .map(known -> quotesSecrets(error)
+                        ? new LockBackendException(known.outcome(), place + " " + known.words())
+                        : new LockBackendException(known.outcome(), place + " " + known.words(), error));
     }
 
     /** True if the message contains arguments of a command, as after a failed AUTH and for an unknown command. */
-    private static boolean quotesSecrets(RedisException error) {
+    private static boolean quotesSecrets(Throwable error) {
         return error instanceof RedisWrongPasswordException
                 || String.valueOf(error.getMessage()).contains("args beginning with");
     }
@@ -310,21 +253,12 @@ final class RedissonErrors {
             }
             if (each.getClass() == RedisConnectionException.class
                     || each instanceof RedisNodeNotFoundException
-                    || (each instanceof RedisTimeoutException timeout
-                            && (isWithoutConnection(timeout) || isUnwritten(timeout)))) {
+                    || isWithoutConnection(each)
+                    || isUnwritten(each)) {
                 return true;
             }
         }
         return false;
-    }
-
-    private static boolean isWithoutConnection(RedisTimeoutException timeout) {
-        return !(timeout instanceof RedisResponseTimeoutException)
-                && String.valueOf(timeout.getMessage()).startsWith("Unable to acquire connection");
-    }
-
-    private static boolean isUnwritten(RedisTimeoutException timeout) {
-        return String.valueOf(timeout.getMessage()).startsWith("Command still hasn't been written");
     }
 
     /** The first part of a message. The rest is the whole command, owner tokens included. */
@@ -338,7 +272,7 @@ final class RedissonErrors {
     }
 
     /** The part of a message that comes from the server. Redisson appends the channel and the command, and cuts off the code OOM. */
-    private static String serverMessage(RedisException error) {
+    private static String serverMessage(Throwable error) {
         return (error instanceof RedisOutOfMemoryException ? "OOM " : "")
                 + String.valueOf(error.getMessage()).split("\\. channel: |params: ", 2)[0];
     }

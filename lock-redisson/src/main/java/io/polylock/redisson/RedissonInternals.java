@@ -5,22 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -37,7 +35,6 @@ import org.redisson.api.RTopic;
 import org.redisson.api.RedissonClient;
 import org.redisson.api.options.ObjectParams;
 import org.redisson.api.options.OptionalOptions;
-import org.redisson.client.RedisConnection;
 import org.redisson.client.RedisNodeNotFoundException;
 import org.redisson.client.RedisRedirectException;
 import org.redisson.client.RedisRetryException;
@@ -49,8 +46,6 @@ import org.redisson.command.CommandAsyncExecutor;
 import org.redisson.command.CommandBatchService;
 import org.redisson.config.Config;
 import org.redisson.config.MasterSlaveServersConfig;
-import org.redisson.connection.ConnectionManager;
-import org.redisson.connection.ConnectionsHolder;
 import org.redisson.connection.MasterSlaveEntry;
 
 /**
@@ -81,9 +76,6 @@ final class RedissonInternals {
             return true;
         }
     }
-
-    /** A master, and one of its slots. */
-    record Master(String address, int slot) {}
 
     /**
      * A script that was sent.
@@ -150,15 +142,9 @@ final class RedissonInternals {
                 * Math.max(1, executor().getConnectionManager().getEntrySet().size());
     }
 
-    /** Runs a task after a delay, on the executor on which Redisson calls the listeners of a topic. Does nothing after its shutdown. */
-    void runAfter(Duration delay, Runnable task) {
-        var services = executor().getServiceManager();
-        try {
-            Future<?> unused = services.getGroup()
-                    .schedule(() -> services.getExecutor().execute(task), delay.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (RejectedExecutionException shutDown) {
-            // The subscriptions have ended with the client.
-        }
+    /** True from the start of the client's shutdown. */
+    boolean isShutDown() {
+        return client.isShuttingDown();
     }
 
     /** The most connections to one master. */
@@ -217,48 +203,14 @@ final class RedissonInternals {
         return master(key).map(master -> master.getClient().getAddr());
     }
 
-    /**
-     * Closes the connections to the master of a key on which an answer is overdue. Otherwise Redisson would use such a
-     * connection for the next requests too, until the answer to a ping is missing. Pings the idle connections, because a
-     * firewall may have dropped them too.
-     *
-     * @param parameters those of the request whose answer is missing
-     */
-    private void breakSilentConnections(String key, Object[] parameters) {
-        Future<?> unused =
-                BrokenConnections.close(connections(key), each -> BrokenConnections.isSilent(each, parameters));
-        pool(key).ifPresent(pool -> {
-            Future<?> unusedPings = BrokenConnections.forEachIdle(pool, each -> BrokenConnections.ping(pool, each));
-        });
-    }
-
-    /** Closes the idle connections to the master of a key. Its address may lead new connections to another server. */
-    Future<?> breakIdleConnections(String key) {
-
-        return pool(key)
-                .<Future<?>>map(pool -> BrokenConnections.forEachIdle(pool, RedisConnection::forceFastReconnectAsync))
-                .orElse(CompletableFuture.allOf());
-    }
-
-    /**
-     * Closes the connections to the master of a key whose queue still contains a request that was cancelled before it was written.
-     *
-     * @return completes when the network threads have checked all connections
-     */
-    Future<?> breakConnectionsWithUnwrittenRequests(String key) {
-        return BrokenConnections.close(connections(key), BrokenConnections::hasUnwrittenRequest);
-    }
-
-    private Collection<RedisConnection> connections(String key) {
-        return pool(key).map(pool -> List.copyOf(pool.getAllConnections())).orElse(List.of());
-    }
-
-    /** Empty after the client was shut down, because its network threads then reject tasks. */
-    private Optional<ConnectionsHolder<RedisConnection>> pool(String key) {
+    /** The connections to the master of a key. None after the client was shut down, because its network threads then reject tasks. */
+    BrokenConnections connections(String key) {
         return master(key)
-                .filter(master -> !client.isShuttingDown())
+                .filter(master -> !isShutDown())
                 .map(master -> master.getEntry(master.getClient()))
-                .map(node -> node.getConnectionsHolder());
+                .map(node -> node.getConnectionsHolder())
+                .map(pool -> new BrokenConnections(pool.getAllConnections(), pool.getFreeConnections()))
+                .orElse(new BrokenConnections(List.of(), List.of()));
     }
 
     /** The answer of the master of a key to {@code INFO memory}. */
@@ -266,18 +218,16 @@ final class RedissonInternals {
         return executor().writeAsync(key, StringCodec.INSTANCE, INFO, "memory");
     }
 
-    /** All masters that have slots, sorted by address. */
-    List<Master> masters() {
-        ConnectionManager manager = executor().getConnectionManager();
-        Map<String, Master> masters = new TreeMap<>();
+    /** One slot of each master that has any, by its address. */
+    SortedMap<String, Integer> slotsOfMasters() {
+        SortedMap<String, Integer> slots = new TreeMap<>();
         for (int slot = 0; slot < Slots.COUNT; slot++) {
-            MasterSlaveEntry entry = manager.getWriteEntry(slot);
+            MasterSlaveEntry entry = executor().getConnectionManager().getWriteEntry(slot);
             if (entry != null) {
-                String address = entry.getClient().getAddr().toString();
-                masters.putIfAbsent(address, new Master(address, slot));
+                slots.putIfAbsent(entry.getClient().getAddr().toString(), slot);
             }
         }
-        return List.copyOf(masters.values());
+        return slots;
     }
 
     Sent sendDigest(ScriptRequest request) {
@@ -311,7 +261,10 @@ final class RedissonInternals {
      * @param replicaWithin the time limit of a {@code WAIT} that follows the scripts on the same connection
      */
     List<Sent> sendDigests(List<ScriptRequest> requests, Deadline deadline, Optional<Duration> replicaWithin) {
-        CommandBatchService batch = newBatch(deadline);
+        CommandBatchService batch = executor()
+                .createCommandBatchService(BatchOptions.defaults()
+                        .retryAttempts(0)
+                        .responseTimeout(RetrySchedule.timeoutMillis(deadline), TimeUnit.MILLISECONDS));
         Optional<MasterSlaveEntry> master = master(requests.get(0).call().lockKey());
         List<Sent> written = requests.stream()
                 .map(request -> write(
@@ -353,13 +306,6 @@ final class RedissonInternals {
         };
     }
 
-    private CommandBatchService newBatch(Deadline end) {
-        return executor()
-                .createCommandBatchService(BatchOptions.defaults()
-                        .retryAttempts(0)
-                        .responseTimeout(RetrySchedule.timeoutMillis(end), TimeUnit.MILLISECONDS));
-    }
-
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
         Future<?> unused = CompletableFuture.completedFuture(batch)
                 .thenCompose(CommandBatchService::executeAsync)
@@ -367,11 +313,7 @@ final class RedissonInternals {
                     if (failure == null) {
                         scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
                     } else {
-                        failOpenReplies(
-                                scripts,
-                                failure instanceof CompletionException && failure.getCause() != null
-                                        ? failure.getCause()
-                                        : failure);
+                        failOpenReplies(scripts, Futures.withoutWrapper(failure));
                     }
                 });
     }
@@ -410,7 +352,7 @@ final class RedissonInternals {
             reply = CompletableFuture.failedFuture(e);
         }
         return new Sent(
-                request, reply, guard, () -> breakSilentConnections(call.lockKey(), parameters), Optional.empty());
+                request, reply, guard, () -> connections(call.lockKey()).closeSilent(parameters), Optional.empty());
     }
 
     /**

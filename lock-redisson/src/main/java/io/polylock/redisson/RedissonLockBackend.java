@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.LockBackendException;
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.ScriptQueues.Kind;
 import io.polylock.spi.Acquisition;
@@ -13,15 +12,14 @@ import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
-import io.polylock.spi.RenewResult;
 import io.polylock.spi.Sharding;
-import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.Retention;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +55,7 @@ import org.redisson.api.RedissonClient;
 public final class RedissonLockBackend implements LockBackend {
 
     private final RedissonClient client;
-    private final RedissonInternals internals;
+    private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
     private final ScriptQueues queues;
@@ -66,24 +64,24 @@ public final class RedissonLockBackend implements LockBackend {
     private final ReplyParser parser;
     private final RedissonReleaseSignals signals;
     private final Runnable closeClient;
-    private final String name;
+
     private final List<BackendFeature> features = new ArrayList<>();
-    private final AtomicBoolean warnedOfMissingSignals = new AtomicBoolean();
+
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private RedissonLockBackend(RedissonClient client, String name, Retention retention, Runnable closeClient) {
-        this.internals = RedissonInternals.of(client);
+        RedissonInternals internals = RedissonInternals.of(client);
         this.client = client;
-        this.name = name;
+
         this.closeClient = closeClient;
-        this.executor = new ScriptExecutor(client, internals, name);
+        this.executor = new ScriptExecutor(internals, threads, name);
         this.acknowledgement =
                 new ReplicaAcknowledgement(internals, executor, new SentinelCheck(new SentinelQuery(client), name));
-        this.queues = new ScriptQueues(internals, executor, acknowledgement);
+        this.queues = new ScriptQueues(internals, executor, acknowledgement, threads);
         this.evictionCheck = new EvictionCheck(internals, name);
         this.calls = new ScriptCalls(internals, retention);
         this.parser = new ReplyParser(name);
-        this.signals = new RedissonReleaseSignals(internals, calls, executor);
+        this.signals = new RedissonReleaseSignals(internals, calls, executor, threads);
         features.add(new FencingAndHandover());
         features.add(new Async());
         features.add(ReadLeases.of(
@@ -93,7 +91,11 @@ public final class RedissonLockBackend implements LockBackend {
         if (internals.isCluster()) {
             features.add((Sharding) lock -> executor.masterOf(() -> internals.key(lock)));
         }
-        features.add(new SharedRenewals(internals::isCluster, this::renewAll, this::probe));
+        features.add(new SharedRenewals(
+                internals::isCluster,
+                (leases, deadline) -> queues.runNow(leases, calls::renew, deadline),
+                parser::ownership,
+                (locks, deadline) -> acknowledgement.run(calls.probe(locks), deadline)));
     }
 
     /**
@@ -118,7 +120,9 @@ public final class RedissonLockBackend implements LockBackend {
     /** Creates a backend that shuts the client down when it is closed. */
     static RedissonLockBackend owning(OwnedRedissonClient client, String name, Retention retention) {
         try {
-            return new RedissonLockBackend(client.client(), name, retention, client::close);
+            RedissonLockBackend backend = new RedissonLockBackend(client.client(), name, retention, client::close);
+            client.closeAfterMain(backend.threads);
+            return backend;
         } catch (IllegalArgumentException e) {
             client.close();
             throw e;
@@ -134,7 +138,7 @@ public final class RedissonLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedissonLockBackend withRetention(Duration retention) {
-        return new RedissonLockBackend(client, name, new Retention(retention), this::close);
+        return new RedissonLockBackend(client, executor.place(), new Retention(retention), this::close);
     }
 
     @Override
@@ -148,7 +152,8 @@ public final class RedissonLockBackend implements LockBackend {
         evictionCheck.start(call.lockKey());
         Acquisition acquisition = parser.acquisition(reply, request.name());
         if (request.isRead() && acquisition instanceof Acquisition.Granted) {
-            signalSeparately(request); // the reply does not tell whether the grant has started the group
+            signals.publishSeparately(
+                    request.name()); // the reply does not tell whether the grant has started the group
         }
         return acquisition;
     }
@@ -159,34 +164,10 @@ public final class RedissonLockBackend implements LockBackend {
                 acknowledgement.run(calls.renew(List.of(request)), Deadline.in(request.answerWithin())));
     }
 
-    private List<RenewResult> renewAll(List<List<LockRequest>> leases, Deadline deadline) {
-        executor.requireOpen();
-        return queues.runNow(leases, calls::renew, deadline).stream()
-                .map(this::renewed)
-                .toList();
-    }
-
-    private String probe(List<LockRequest> locks, Deadline deadline) {
-        return acknowledgement.run(calls.probe(locks), deadline) instanceof String taken ? taken : "";
-    }
-
-    private RenewResult renewed(BatchedRequest<?, Object> renewal) {
-        try {
-            return new RenewResult.Answered(parser.ownership(renewal.reply()));
-        } catch (LockBackendException e) {
-            return new RenewResult.Failed(e);
-        }
-    }
-
-    /** The end of a group is signalled to all clients, also to this one. */
-    private Consumer<Object> beginRelease(LockRequest request) {
-        return request.isRead() ? reply -> {} : signals.beginRelease(request.name());
-    }
-
     @Override
     public Ownership release(LockRequest request) {
-        Consumer<Object> endRelease = beginRelease(request);
-        Object reply = ScriptExecutor.NOTHING;
+        Consumer<Object> endRelease = signals.beginRelease(request);
+        Object reply = ReplyValues.NOTHING;
         try {
             reply = queues.run(Kind.RELEASE, request, () -> calls.release(request));
         } finally {
@@ -197,28 +178,11 @@ public final class RedissonLockBackend implements LockBackend {
 
     private Ownership releasedOwnership(LockRequest request, Object reply) {
         Ownership ownership = parser.releasedOwnership(reply);
-        warnIfUnsignalled(reply);
+
         if (request.isRead() ? reply.equals(ReadScripts.GROUP_ENDED) : ownership == Ownership.HELD) {
-            signalSeparately(request);
+            signals.publishSeparately(request.name());
         }
         return ownership;
-    }
-
-    private void warnIfUnsignalled(Object reply) {
-        if (reply.equals(LockScripts.HELD_UNSIGNALLED) && warnedOfMissingSignals.compareAndSet(false, true)) {
-            SafeLog.log(
-                    Level.WARNING,
-                    "releases of locks on " + name
-                            + " do not wake waiting clients, because this user may not publish to"
-                            + " channels of redisson_lock__channel:*");
-        }
-    }
-
-    /** Publishes the signal of a script, if the script could not. */
-    private void signalSeparately(LockRequest request) {
-        if (calls.needsSeparateSignal(request.name())) {
-            signals.publish(request.name());
-        }
     }
 
     @Override
@@ -230,7 +194,7 @@ public final class RedissonLockBackend implements LockBackend {
     public void close() {
         if (closed.compareAndSet(false, true)) {
             executor.close();
-            queues.close();
+
             signals.close();
             closeClient.run();
         }
@@ -238,7 +202,7 @@ public final class RedissonLockBackend implements LockBackend {
 
     @Override
     public String toString() {
-        return name;
+        return executor.place();
     }
 
     private final class Async implements AsyncRequests {
@@ -257,10 +221,9 @@ public final class RedissonLockBackend implements LockBackend {
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            Consumer<Object> endRelease = beginRelease(request);
+            Consumer<Object> endRelease = signals.beginRelease(request);
             return queues.submit(Kind.RELEASE, request, () -> calls.release(request))
-                    .whenComplete(
-                            (reply, failure) -> endRelease.accept(failure == null ? reply : ScriptExecutor.NOTHING))
+                    .whenComplete((reply, failure) -> endRelease.accept(failure == null ? reply : ReplyValues.NOTHING))
                     .thenApply(reply -> releasedOwnership(request, reply));
         }
     }

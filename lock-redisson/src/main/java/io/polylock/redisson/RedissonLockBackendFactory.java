@@ -29,7 +29,7 @@ public final class RedissonLockBackendFactory implements LockBackendFactory {
 
     @Override
     public Set<String> schemes() {
-        return RedissonUrl.SCHEMES;
+        return Set.of("redisson", "redissons"); // not in RedissonUrl, which cannot be loaded without Redisson
     }
 
     @Override

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
+import io.polylock.internal.support.redis.OneTimeLog;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
@@ -17,8 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -40,8 +41,8 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     private final ScriptCalls calls;
     private final ScriptExecutor executor;
     private final ChannelPermission permission;
-    private final ScheduledExecutorService timer = DaemonThreads.timer("polylock-redisson-signals");
-    private final AtomicBoolean warnedOfLimit = new AtomicBoolean();
+    private final BackendThreads threads;
+    private final OneTimeLog log = new OneTimeLog();
 
     /** Has the number of other clients that received each release. */
     private final RecentValues<Long> contendedReleases = new RecentValues<>();
@@ -49,14 +50,15 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     /** The server may still count these among the receivers of a release. */
     private final RecentValues<Long> endingSubscriptions = new RecentValues<>();
 
-    // guarded by channels
+    @GuardedBy("this")
     private final Map<String, ReleaseChannel> channels = new HashMap<>();
-    private boolean closed;
 
-    RedissonReleaseSignals(RedissonInternals internals, ScriptCalls calls, ScriptExecutor executor) {
+    RedissonReleaseSignals(
+            RedissonInternals internals, ScriptCalls calls, ScriptExecutor executor, BackendThreads threads) {
         this.internals = internals;
         this.calls = calls;
         this.executor = executor;
+        this.threads = threads;
         this.permission = new ChannelPermission(calls, executor);
     }
 
@@ -67,34 +69,26 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
         executor.connect(deadline);
         permission.require(name, deadline);
         long capacity = internals.subscriptionCapacity();
+        String channelName = calls.channel(name);
         ReleaseChannel channel;
         Subscriber subscriber;
-        synchronized (channels) {
-            if (closed) {
-                throw new IllegalStateException("the backend of " + executor.place() + " is closed");
-            }
-            if (!channels.containsKey(calls.channel(name))) {
+        synchronized (this) {
+            executor.requireOpen();
+            if (!channels.containsKey(channelName)) {
                 requireRoom(capacity - capacity / RESERVED_ONE_OF);
             }
+            long ahead = contendedReleases.get(name).orElse(0L);
             channel = channels.computeIfAbsent(
-                    calls.channel(name),
-                    absent -> new ReleaseChannel(
-                            internals,
-                            timer,
-                            absent,
-                            contendedReleases.get(name).orElse(0L)));
+                    channelName, absent -> new ReleaseChannel(internals, threads, absent, ahead));
             subscriber = channel.add(listener);
         }
-        boolean confirmed = false;
         try {
             subscribe(channel, deadline);
-            confirmed = true;
-            return () -> remove(name, channel, subscriber);
-        } finally {
-            if (!confirmed) {
-                remove(name, channel, subscriber);
-            }
+        } catch (RuntimeException | Error e) {
+            remove(name, channel, subscriber);
+            throw e;
         }
+        return () -> remove(name, channel, subscriber);
     }
 
     @Override
@@ -103,15 +97,14 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     }
 
     /** A subscription beyond its limit would wait inside Redisson, and hold back those to other channels. */
+    @GuardedBy("this")
     private void requireRoom(long limit) {
         if (channels.size() < limit) {
             return;
         }
         String message = executor.place() + " has release signals for " + limit
                 + " locks at a time, and further locks are polled; raise subscriptionsPerConnection";
-        if (warnedOfLimit.compareAndSet(false, true)) {
-            SafeLog.log(Level.WARNING, message);
-        }
+        log.warn(message);
         throw new LockBackendException(Outcome.NOT_APPLIED, message);
     }
 
@@ -125,7 +118,7 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
                 executor.await(channel.subscribe(), deadline);
                 return;
             } catch (LockBackendException e) {
-                if (!RedissonErrors.foundNoConnection(e)) {
+                if (!RedissonErrors.isWithoutConnection(e.getCause())) {
                     permission.subscriptionFailed();
                     throw e;
                 }
@@ -138,7 +131,7 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     }
 
     private void remove(LockName name, ReleaseChannel channel, Subscriber subscriber) {
-        synchronized (channels) {
+        synchronized (this) {
             if (!channel.remove(subscriber) || !channels.remove(channel.name(), channel)) {
                 return;
             }
@@ -148,10 +141,14 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
     }
 
     /** To be called before a release is sent. The result takes the reply, like that of {@link ReleaseChannel#beginRelease}. */
-    Consumer<Object> beginRelease(LockName name) {
+    Consumer<Object> beginRelease(LockRequest request) {
+        if (request.isRead()) {
+            return reply -> {}; // the end of a group is signalled to all clients, also to this one
+        }
+        LockName name = request.name();
         String channelName = calls.channel(name);
         Optional<ReleaseChannel> channel;
-        synchronized (channels) {
+        synchronized (this) {
             channel = Optional.ofNullable(channels.get(channelName));
         }
         ToLongFunction<Object> otherClients = channel.map(ReleaseChannel::beginRelease)
@@ -161,8 +158,11 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
                 name, Optional.of(otherClients.applyAsLong(reply)).filter(others -> others > 0));
     }
 
-    /** Publishes that a lock is free, if the script that freed it could not. */
-    void publish(LockName name) {
+    /** Publishes the signal of a script, if the script could not. */
+    void publishSeparately(LockName name) {
+        if (!calls.needsSeparateSignal(name)) {
+            return;
+        }
         internals.channel(calls.channel(name)).publishAsync(0L).whenComplete((receivers, failure) -> {
             if (failure != null) {
                 SafeLog.log(
@@ -173,15 +173,14 @@ final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseable {
         });
     }
 
+    /** Ends all subscriptions. The executor must be closed already, so that no further one begins. */
     @Override
     public void close() {
         List<ReleaseChannel> all;
-        synchronized (channels) {
-            closed = true;
+        synchronized (this) {
             all = List.copyOf(channels.values());
             channels.clear();
         }
         all.forEach(ReleaseChannel::end);
-        timer.shutdown();
     }
 }

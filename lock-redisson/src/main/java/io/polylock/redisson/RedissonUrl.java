@@ -21,10 +21,13 @@ import org.redisson.config.Config;
 import org.redisson.config.ConstantDelay;
 import org.redisson.config.SingleServerConfig;
 
-/** The configuration in the URL of a Redisson client. */
-final class RedissonUrl {
-
-    static final Set<String> SCHEMES = Set.of("redisson", "redissons");
+/**
+ * The configuration in the URL of a Redisson client.
+ *
+ * @param config that of a client which connects with its first request
+ * @param withoutPasswords the URL for messages
+ */
+record RedissonUrl(Config config, String withoutPasswords) {
 
     private static final int DEFAULT_PORT = 6_379;
     private static final int DEFAULT_CONNECT_MILLIS = 2_000;
@@ -42,53 +45,34 @@ final class RedissonUrl {
     private static final int NETTY_THREADS = 2;
     private static final Set<String> OPTIONS = Set.of("pool", "clientName", "connectTimeout", Retention.OPTION);
 
-    private final BackendUrl url;
-    private final UrlOptions options;
-    private final Config config;
-    private final String withoutPasswords;
-
-    private RedissonUrl(BackendUrl url) {
-        this.url = url;
-        this.options = new UrlOptions(url);
-        if (url.hosts().isEmpty()) {
-            this.config = fromFile();
-            this.withoutPasswords = url.toString();
-        } else {
-            BackendUrl.Host host = host();
-            int database = options.database(url.path(), UrlOptions.LARGEST_DATABASE);
-            this.config = fromOptions(host, database);
-            this.withoutPasswords = url.scheme() + "://" + host + "/" + database;
-        }
-        config.setCodec(StringCodec.INSTANCE); // locks need no codec, and the default one loads Kryo
-    }
-
     /**
-     * Parses a URL that has one of the schemes.
+     * Parses a URL whose scheme is {@code redisson} or {@code redissons}.
      *
      * @throws IllegalArgumentException if the URL is invalid; the message has the reason and no password
      */
     static RedissonUrl parse(BackendUrl url) {
-        return new RedissonUrl(url);
+        if (url.hosts().isEmpty()) {
+            return new RedissonUrl(withDefaults(fromFile(url)), url.toString());
+        }
+        BackendUrl.Host host = host(url);
+        int database = new UrlOptions(url).database(url.path(), UrlOptions.LARGEST_DATABASE);
+        return new RedissonUrl(
+                withDefaults(fromOptions(url, host, database)), url.scheme() + "://" + host + "/" + database);
     }
 
-    /** The configuration of the client, which connects with its first request. */
-    Config config() {
-        return config;
+    /** Locks need no codec, and the default one loads Kryo. */
+    private static Config withDefaults(Config config) {
+        return config.setLazyInitialization(true).setCodec(StringCodec.INSTANCE);
     }
 
-    /** The URL for messages. */
-    String withoutPasswords() {
-        return withoutPasswords;
-    }
-
-    private boolean hasTls() {
+    private static boolean hasTls(BackendUrl url) {
         return url.scheme().equals("redissons");
     }
 
-    private Config fromFile() {
-        if (hasTls() || url.path().isBlank()) {
+    private static Config fromFile(BackendUrl url) {
+        if (hasTls(url) || url.path().isBlank()) {
             throw new IllegalArgumentException("a " + url.scheme() + " URL must be " + url.scheme()
-                    + "://host:port/database" + (hasTls() ? "" : " or redisson:file.yaml"));
+                    + "://host:port/database" + (hasTls(url) ? "" : " or redisson:file.yaml"));
         }
         url.requireOptions(Set.of(Retention.OPTION));
         File file = new File(url.path());
@@ -96,10 +80,10 @@ final class RedissonUrl {
             throw new IllegalArgumentException("a redisson URL must name a file of Redisson's configuration, and there"
                     + " is none" + (MAYBE_PASSWORD.matcher(url.path()).find() ? "" : " at " + file.getAbsolutePath()));
         }
-        return RedissonConfigFile.read(file).setLazyInitialization(true);
+        return RedissonConfigFile.read(file);
     }
 
-    private BackendUrl.Host host() {
+    private static BackendUrl.Host host(BackendUrl url) {
         if (url.hosts().size() > 1) {
             throw new IllegalArgumentException("a " + url.scheme() + " URL must name one host, because several need"
                     + " Redisson's configuration in a file (redisson:file.yaml): " + url);
@@ -109,9 +93,10 @@ final class RedissonUrl {
     }
 
     @SuppressWarnings("deprecation") // Redisson 3.52 has these settings here only, and 4.7 in Config too
-    private Config fromOptions(BackendUrl.Host host, int database) {
+    private static Config fromOptions(BackendUrl url, BackendUrl.Host host, int database) {
+        UrlOptions options = new UrlOptions(url);
         Set<String> known = new HashSet<>(OPTIONS);
-        if (hasTls()) {
+        if (hasTls(url)) {
             known.addAll(UrlOptions.TLS);
         }
         url.requireOptions(known);
@@ -120,10 +105,9 @@ final class RedissonUrl {
             throw new IllegalArgumentException(
                     "a " + url.scheme() + " URL that names a user must give a password: " + url);
         }
-        Config config = new Config();
-        config.setLazyInitialization(true).setNettyThreads(NETTY_THREADS);
+        Config config = new Config().setNettyThreads(NETTY_THREADS);
         SingleServerConfig server = config.useSingleServer()
-                .setAddress((hasTls() ? "rediss" : "redis") + "://" + host)
+                .setAddress((hasTls(url) ? "rediss" : "redis") + "://" + host)
                 .setDatabase(database)
                 .setConnectionPoolSize(options.pool())
                 .setConnectionMinimumIdleSize(1)
@@ -138,14 +122,14 @@ final class RedissonUrl {
         url.user().ifPresent(server::setUsername);
         password.ifPresent(server::setPassword);
         options.clientName().ifPresent(server::setClientName);
-        store("trustStore").ifPresent(server::setSslTruststore);
+        store(options, "trustStore").ifPresent(server::setSslTruststore);
         options.text("trustStorePassword").ifPresent(server::setSslTruststorePassword);
-        store("keyStore").ifPresent(server::setSslKeystore);
+        store(options, "keyStore").ifPresent(server::setSslKeystore);
         options.text("keyStorePassword").ifPresent(server::setSslKeystorePassword);
         return config;
     }
 
-    private Optional<URL> store(String name) {
+    private static Optional<URL> store(UrlOptions options, String name) {
         return options.store(name).map(path -> {
             File file = new File(path);
             if (!isReadable(file, options.text(name + "Password"))) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-/** Detects a Redisson that is too old, which would otherwise fail with a linkage error at the first lock. */
+/** Detects a Redisson that is too old or missing, which would otherwise fail with a linkage error at the first lock. */
 final class RedissonVersion {
 
     /** The newest type that the backend needs. */
@@ -15,7 +15,7 @@ final class RedissonVersion {
             Class.forName(NEWEST_TYPE, false, loader);
         } catch (ClassNotFoundException missing) {
             throw new IllegalStateException(
-                    "the Redisson on the class path is too old for lock-redisson; upgrade org.redisson:redisson to 3.52 or later",
+                    "the Redisson on the class path is too old for lock-redisson, or there is none; upgrade org.redisson:redisson to 3.52 or later",
                     missing);
         }
     }

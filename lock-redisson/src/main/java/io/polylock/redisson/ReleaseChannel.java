@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,9 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -56,17 +57,21 @@ final class ReleaseChannel {
     private final RTopic topic;
     private final OwnReleaseFilter ownReleases = new OwnReleaseFilter(LONGEST_DELAY);
     private final SignalDelay signalDelay;
-    private final ScheduledExecutorService timer;
-    private final AtomicReference<Optional<Future<?>>> delayedSignal = new AtomicReference<>(Optional.empty());
+    private final BackendThreads threads;
+    private final AtomicReference<Optional<LockClock.Scheduled>> delayedSignal =
+            new AtomicReference<>(Optional.empty());
     private final SignalSubscriptions subscribers = new SignalSubscriptions();
 
-    // guarded by this; the last one is the current one
+    /** The last one is the current one. */
+    @GuardedBy("this")
     private final List<TopicSubscription> subscriptions = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean ended;
 
     /** @param ahead the number of clients that waited when this one released the lock a moment ago */
-    ReleaseChannel(RedissonInternals internals, ScheduledExecutorService timer, String name, long ahead) {
-        this.timer = timer;
+    ReleaseChannel(RedissonInternals internals, BackendThreads threads, String name, long ahead) {
+        this.threads = threads;
         this.signalDelay = new SignalDelay(ahead);
         this.internals = internals;
         this.name = name;
@@ -88,24 +93,22 @@ final class ReleaseChannel {
 
     /** Subscribes, unless that has been done. Completes when the server has confirmed the subscription. */
     CompletableFuture<Void> subscribe() {
-        Optional<TopicSubscription> added = Optional.empty();
-        TopicSubscription current;
+        TopicSubscription next = new TopicSubscription();
         synchronized (this) {
-            if (subscriptions.isEmpty() || current().confirmed.isCompletedExceptionally()) {
-                subscriptions.add(new TopicSubscription());
-                added = Optional.of(current());
+            if (!subscriptions.isEmpty() && !current().confirmed.isCompletedExceptionally()) {
+                return current().confirmed.copy();
             }
-            current = current();
+            subscriptions.add(next);
         }
-        added.ifPresent(TopicSubscription::begin);
-        return current.confirmed.copy();
+        next.begin();
+        return next.confirmed.copy();
     }
 
     /**
      * To be called before a release of this client is sent. Its message is a signal to the own subscribers only if no other client has
      * received it. Otherwise the lock is left to the other clients for the {@link SignalDelay}.
      *
-     * @return takes the reply, or {@link ScriptExecutor#NOTHING} after a failure, and returns the number of other waiting clients
+     * @return takes the reply, or {@link ReplyValues#NOTHING} after a failure, and returns the number of other waiting clients
      */
     ToLongFunction<Object> beginRelease() {
         if (!isConfirmed()) {
@@ -139,16 +142,16 @@ final class ReleaseChannel {
      * event loops would wake three threads for it.
      */
     private void signalAfter(long millis) {
-        try {
-            replaceDelayedSignal(
-                    Optional.of(timer.schedule(() -> subscribers.released(name), millis, TimeUnit.MILLISECONDS)));
-        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+        Optional<LockClock.Scheduled> signal =
+                threads.after(Duration.ofMillis(millis), () -> subscribers.released(name));
+        replaceDelayedSignal(signal);
+        if (signal.isEmpty()) {
             subscribers.released(name);
         }
     }
 
-    private void replaceDelayedSignal(Optional<Future<?>> next) {
-        delayedSignal.getAndSet(next).ifPresent(earlier -> earlier.cancel(false));
+    private void replaceDelayedSignal(Optional<LockClock.Scheduled> next) {
+        delayedSignal.getAndSet(next).ifPresent(LockClock.Scheduled::cancel);
     }
 
     void end() {
@@ -160,6 +163,7 @@ final class ReleaseChannel {
         all.forEach(TopicSubscription::end);
     }
 
+    @GuardedBy("this")
     private TopicSubscription current() {
         return subscriptions.get(subscriptions.size() - 1);
     }
@@ -178,7 +182,7 @@ final class ReleaseChannel {
     private void replace(TopicSubscription cancelled) {
         TopicSubscription next = new TopicSubscription();
         synchronized (this) {
-            if (!isCurrent(cancelled)) {
+            if (!isCurrent(cancelled) || internals.isShutDown()) {
                 return;
             }
             subscriptions.add(next);
@@ -191,7 +195,7 @@ final class ReleaseChannel {
                 cancelled.end(); // Redisson may have restored it in the meantime
                 reportGap();
             } else {
-                internals.runAfter(AFTER_FAILURE, () -> replace(next));
+                threads.after(AFTER_FAILURE, () -> replace(next));
             }
         });
         next.begin();
@@ -236,34 +240,27 @@ final class ReleaseChannel {
 
         @Override
         public void onUnsubscribe(String channel) {
-            internals.runAfter(AFTER_CANCELLATION, () -> replace(this));
+            threads.after(AFTER_CANCELLATION, () -> replace(this));
         }
 
         void begin() {
-            try {
-                // the status listener comes first, so that a cancellation between the two is noticed
-                Future<?> unused = topic.addListenerAsync((StatusListener) this)
-                        .thenCompose(this::addMessageListener)
-                        .toCompletableFuture()
-                        .whenComplete(this::completed);
-            } catch (RuntimeException e) {
-                confirmed.completeExceptionally(e);
-            }
+            // the status listener comes first, so that a cancellation between the two is noticed
+            Future<?> unused = Futures.started(
+                            () -> topic.addListenerAsync((StatusListener) this).thenCompose(this::addMessageListener))
+                    .whenComplete((done, failure) -> completed(failure));
         }
 
-        private CompletionStage<Integer> addMessageListener(Integer id) {
-            statusListenerId = id;
-            return topic.addListenerAsync(Long.class, this);
+        private CompletionStage<Void> addMessageListener(Integer statusId) {
+            statusListenerId = statusId;
+            return topic.addListenerAsync(Long.class, this).thenAccept(id -> messageListenerId = id);
         }
 
-        private void completed(@Nullable Integer id, @Nullable Throwable failure) {
-            if (id == null) {
+        private void completed(@Nullable Throwable failure) {
+            if (failure != null) {
                 end();
-                confirmed.completeExceptionally(
-                        failure == null ? new IllegalStateException("no subscription") : failure);
+                confirmed.completeExceptionally(failure);
                 return;
             }
-            messageListenerId = id;
             confirmed.complete(null);
             if (!isCurrent(this)) {
                 end();

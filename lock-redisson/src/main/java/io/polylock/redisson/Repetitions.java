@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+import io.polylock.spi.support.BackendThreads;
 import java.util.concurrent.Semaphore;
 
 /**
@@ -16,9 +15,9 @@ final class Repetitions {
 
     private final Semaphore room = new Semaphore(MOST_REQUESTS);
     private final RedissonInternals internals;
-    private final Executor threads;
+    private final BackendThreads threads;
 
-    Repetitions(RedissonInternals internals, Executor threads) {
+    Repetitions(RedissonInternals internals, BackendThreads threads) {
         this.internals = internals;
         this.threads = threads;
     }
@@ -33,18 +32,16 @@ final class Repetitions {
         if (!areAwaitedApart() || !room.tryAcquire(requests)) {
             return false;
         }
-        try {
-            threads.execute(() -> {
-                try {
-                    await.run();
-                } finally {
-                    room.release(requests);
-                }
-            });
-            return true;
-        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
+        boolean started = threads.tryExecute(ScriptQueues.SENDER, () -> {
+            try {
+                await.run();
+            } finally {
+                room.release(requests);
+            }
+        });
+        if (!started) {
             room.release(requests);
-            return false;
         }
+        return started;
     }
 }

@@ -3,10 +3,10 @@ package io.polylock.redisson;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.OneTimeLog;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redisson.RedissonInternals.Sent;
 import io.polylock.spi.Deadline;
-import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -43,19 +43,13 @@ final class ReplicaAcknowledgement {
     private final Set<InetSocketAddress> mastersWithReplicas = ConcurrentHashMap.newKeySet();
 
     private final Set<InetSocketAddress> mastersWithoutWait = ConcurrentHashMap.newKeySet();
-    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+    private final OneTimeLog log = new OneTimeLog();
 
     ReplicaAcknowledgement(RedissonInternals internals, ScriptExecutor executor, SentinelCheck sentinelCheck) {
         this.sentinelCheck = sentinelCheck;
         this.internals = internals;
         this.executor = executor;
     }
-
-    /**
-     * The reply of a script that counted the replicas. The number of replicas is negative if the server does not report
-     * it.
-     */
-    private record LeaseReply(Object value, int replicas) {}
 
     Object run(ScriptCall call, Deadline deadline) {
         executor.connect(deadline);
@@ -100,18 +94,19 @@ final class ReplicaAcknowledgement {
         Duration half = Duration.ofMillis(deadline.remainingMillis() / 2 + 1);
         Duration within = internals.replicasWithin().compareTo(half) < 0 ? internals.replicasWithin() : half;
         if (deadline.hasPassed()) {
-            throw RedissonErrors.noTimeLeft(executor.place());
+            throw RequestFailures.noTimeLeft(executor.place());
         }
         return internals.sendDigests(requests, deadline, Optional.of(within));
     }
 
+    /** A script that has counted the replicas returns a list of its reply and their number, which is negative if INFO is forbidden. */
     private Progress acknowledge(Sent sent, Object reply, Optional<InetSocketAddress> master) {
-        if (!(parse(reply) instanceof LeaseReply lease)) {
+        if (!(reply instanceof List<?> lease && lease.size() == 2 && lease.get(1) instanceof Long counted)) {
             return new Progress.Done(reply);
         }
         ScriptCall call = sent.request().call();
         Deadline deadline = sent.request().deadline();
-        if (needsReplica(call) && replicas(call, master, lease) > 0) {
+        if (needsReplica(call) && replicas(call, master, counted) > 0) {
             boolean acknowledged = sent.replicas().isPresent()
                     && isAcknowledged(call, sent.replicas().get(), deadline);
             if (!acknowledged && permitsWait(call)) {
@@ -121,12 +116,12 @@ final class ReplicaAcknowledgement {
         // if Redisson has changed the master meanwhile, the reply may come from either
         if (internals.checksSentinels()
                 && master.isPresent()
-                && lease.replicas == 0
+                && counted == 0
                 && !(master.equals(internals.masterAddress(call.lockKey()))
                         && sentinelCheck.confirms(master.get(), deadline))) {
             throw RedissonErrors.unconfirmedMaster(executor.place(), Outcome.UNKNOWN);
         }
-        return new Progress.Done(lease.value);
+        return new Progress.Done(lease.get(0));
     }
 
     private Progress sendAgain(ScriptRequest request, Optional<InetSocketAddress> master) {
@@ -141,7 +136,7 @@ final class ReplicaAcknowledgement {
         try {
             return step.get();
         } catch (LockBackendException e) {
-            throw e.outcome() == Outcome.UNKNOWN ? e : RedissonErrors.unacknowledged(executor.place(), e);
+            throw e.outcome() == Outcome.UNKNOWN ? e : unacknowledged(e);
         }
     }
 
@@ -158,32 +153,25 @@ final class ReplicaAcknowledgement {
             replicas = executor.await(acknowledgement, deadline);
         } catch (LockBackendException e) {
             if (e.outcome() != Outcome.REFUSED) {
-                throw RedissonErrors.unacknowledged(executor.place(), e);
+                throw unacknowledged(e);
             }
             internals.masterAddress(call.lockKey()).ifPresent(mastersWithoutWait::add);
             warn("does not permit the command WAIT");
             return false;
         }
         if (replicas.equals(0)) {
-            throw RedissonErrors.unacknowledged(executor.place());
+            throw new LockBackendException(Outcome.UNKNOWN, unacknowledged());
         }
         return !replicas.equals(WaitArgument.NOT_ASKED);
     }
 
-    private int replicas(ScriptCall call, Optional<InetSocketAddress> master, LeaseReply lease) {
-        int replicas = lease.replicas < 0 ? internals.knownReplicas(call.lockKey()) : lease.replicas;
-        if (lease.replicas < 0 && replicas == 0) {
+    private long replicas(ScriptCall call, Optional<InetSocketAddress> master, long counted) {
+        long replicas = counted < 0 ? internals.knownReplicas(call.lockKey()) : counted;
+        if (counted < 0 && replicas == 0) {
             warn("does not permit the command INFO, which reports its replicas");
         }
         master.ifPresent(replicas > 0 ? mastersWithReplicas::add : mastersWithReplicas::remove);
         return replicas;
-    }
-
-    /** Returns a {@link LeaseReply}, or the reply itself if the script did not count the replicas. */
-    private static Object parse(Object reply) {
-        return reply instanceof List<?> lease && lease.size() == 2 && lease.get(1) instanceof Long replicas
-                ? new LeaseReply(lease.get(0), replicas.intValue())
-                : reply;
     }
 
     private boolean permitsWait(ScriptCall call) {
@@ -194,12 +182,17 @@ final class ReplicaAcknowledgement {
     }
 
     private void warn(String reason) {
-        if (logged.add(reason)) {
-            SafeLog.log(
-                    Level.WARNING,
-                    "leases on " + executor.place()
-                            + " count without the acknowledgement of a replica, so a failover may lose them: the server "
-                            + reason + "; permit it, or switch checkLockSyncedSlaves off");
-        }
+        log.warn("leases on " + executor.place()
+                + " count without the acknowledgement of a replica, so a failover may lose them: the server " + reason
+                + "; permit it, or switch checkLockSyncedSlaves off");
+    }
+
+    private LockBackendException unacknowledged(LockBackendException cause) {
+        return new LockBackendException(Outcome.UNKNOWN, unacknowledged() + " (" + cause.getMessage() + ")", cause);
+    }
+
+    private String unacknowledged() {
+        return "no replica of " + executor.place() + " acknowledged a lease in time, as checkLockSyncedSlaves requires;"
+                + " raise slavesSyncTimeout, or switch the check off";
     }
 }

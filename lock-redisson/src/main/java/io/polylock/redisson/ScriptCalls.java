@@ -95,10 +95,6 @@ final class ScriptCalls {
         return call(script, key, concat(arguments, count));
     }
 
-    ScriptCall inspect(LockName name) {
-        return inspect(internals.key(name));
-    }
-
     static ScriptCall inspect(String lockKey) {
         return call(LockScripts.INSPECT, lockKey, List.of());
     }
@@ -116,11 +112,11 @@ final class ScriptCalls {
         return call(LockScripts.CHECK_CHANNEL, name, List.of(command, channel(name), RedissonKeys.channel("\3")));
     }
 
-    /** Reads a page of locks from a master. Has a key that is not used, because some services refuse scripts without keys. */
-    ScriptCall scan(RedissonInternals.Master master, String cursor, int limit) {
+    /** Reads a page of locks from the master of a slot. Has a key that is not used, because some services refuse scripts without keys. */
+    ScriptCall scan(int slot, String cursor, int limit) {
         return new ScriptCall(
                 LockScripts.SCAN,
-                List.of(RedissonKeys.unusedKey(master.slot())),
+                List.of(RedissonKeys.unusedKey(slot)),
                 List.of(cursor, RedissonKeys.COMPANIONS, Integer.toString(limit)));
     }
 

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redisson.RedissonInternals.Sent;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import org.redisson.api.RedissonClient;
 
 /**
  * Runs scripts through a Redisson client. A request that was written to a connection is never sent again, unless the server has
@@ -34,9 +37,6 @@ import org.redisson.api.RedissonClient;
  */
 final class ScriptExecutor implements AutoCloseable {
 
-    /** The reply in place of a null of the server. */
-    static final Object NOTHING = List.of();
-
     private static final int LARGEST_BATCH = 500;
 
     /** Few, because a request that cannot be written although the network threads are free has a connection that is down. */
@@ -48,13 +48,12 @@ final class ScriptExecutor implements AutoCloseable {
     /** Limits the new connections to an address that keeps leading to a replica. */
     private static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(1);
 
-    private final RedissonClient client;
     private final RedissonInternals internals;
+    private final BackendThreads threads;
     private final LazyConnector connector;
     private final String place;
-    private volatile boolean closed;
 
-    // guarded by this
+    @GuardedBy("this")
     private Deadline nextReconnect = Deadline.in(Duration.ZERO);
 
     /**
@@ -62,18 +61,18 @@ final class ScriptExecutor implements AutoCloseable {
      *
      * @param place the address of the server, for messages
      */
-    ScriptExecutor(RedissonClient client, RedissonInternals internals, String place) {
-        this.client = client;
+    ScriptExecutor(RedissonInternals internals, BackendThreads threads, String place) {
         this.internals = internals;
+        this.threads = threads;
         this.place = place;
-        this.connector = new LazyConnector(internals, place);
+        this.connector = new LazyConnector(internals, threads, place);
     }
 
     String place() {
         return place;
     }
 
-    /** Returns the reply of a script, or {@link #NOTHING} for a null. */
+    /** Returns the reply of a script, or {@link ReplyValues#NOTHING} for a null. */
     Object run(ScriptCall call, Deadline deadline) {
         connect(deadline);
         return onReply(internals.sendDigest(new ScriptRequest(call, deadline))).finish();
@@ -122,7 +121,13 @@ final class ScriptExecutor implements AutoCloseable {
     void connect(Deadline deadline) {
         requireOpen();
         try {
-            connectClient(deadline);
+            if (internals.isShutDown()) {
+                throw RedissonErrors.shutDown(place);
+            }
+            if (deadline.hasPassed()) {
+                throw RequestFailures.noTimeLeft(place);
+            }
+            connector.await(deadline);
         } catch (LockBackendException e) {
             if (e.outcome() == Outcome.REFUSED) {
                 requireOpen(); // Closing the backend may have shut down its own client meanwhile.
@@ -131,21 +136,10 @@ final class ScriptExecutor implements AutoCloseable {
         }
     }
 
-    private void connectClient(Deadline deadline) {
-        if (client.isShuttingDown()) {
-            throw RedissonErrors.shutDown(place);
-        }
-        if (deadline.hasPassed()) {
-            throw RedissonErrors.noTimeLeft(place);
-        }
-        connector.await(deadline);
-    }
-
     /** Waits for a result of the client. */
     Object await(Future<?> future, Deadline deadline) {
         try {
-            Object value = future.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
-            return value == null ? NOTHING : value;
+            return ReplyValues.orNothing(future.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException | CancellationException e) {
             throw !internals.isCluster() && RedissonErrors.isMoved(e)
                     ? RedissonErrors.clusterNode(place)
@@ -160,14 +154,15 @@ final class ScriptExecutor implements AutoCloseable {
     }
 
     void requireOpen() {
-        if (closed) {
+        if (threads.isClosed()) {
             throw new IllegalStateException("the backend of " + place + " is closed");
         }
     }
 
+    /** Closes the threads of the backend, and refuses further requests. */
     @Override
     public void close() {
-        closed = true;
+        threads.close();
         connector.close();
     }
 
@@ -202,7 +197,7 @@ final class ScriptExecutor implements AutoCloseable {
         if (RedissonErrors.isUnknownScript(failure)) {
             return Optional.of(internals.sendText(request));
         }
-        return RedissonErrors.isUnwritten(failure) && canWriteAgain(request.call(), request.deadline())
+        return RedissonErrors.isUnwritten(failure.getCause()) && canWriteAgain(request.call(), request.deadline())
                 ? Optional.of(internals.sendDigest(request))
                 : Optional.empty();
     }
@@ -212,9 +207,10 @@ final class ScriptExecutor implements AutoCloseable {
         long least = LEAST_TIME.toNanos();
         try {
             internals
-                    .breakConnectionsWithUnwrittenRequests(call.lockKey())
+                    .connections(call.lockKey())
+                    .closeBlocked()
                     .get(deadline.remainingNanos() - least, TimeUnit.NANOSECONDS);
-            return deadline.remainingNanos() > least && !client.isShuttingDown();
+            return deadline.remainingNanos() > least && !internals.isShutDown();
         } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
             return false;
         } catch (InterruptedException e) {
@@ -234,12 +230,12 @@ final class ScriptExecutor implements AutoCloseable {
                 sent.onMissingAnswer().run();
             } else if (RedissonErrors.isFromReplica(e) && mayReconnect()) {
                 // waits, because the next request would take a connection before it is closed
-                breakIdleConnections(sent.request());
+                closeIdleConnections(sent.request());
             }
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
             }
-            throw closed ? RedissonErrors.closedBeforeSending(place, e) : RedissonErrors.notSent(place, e);
+            throw threads.isClosed() ? RedissonErrors.closedBeforeSending(place, e) : RedissonErrors.notSent(place, e);
         }
     }
 
@@ -251,9 +247,10 @@ final class ScriptExecutor implements AutoCloseable {
         return true;
     }
 
-    private void breakIdleConnections(ScriptRequest request) {
+    private void closeIdleConnections(ScriptRequest request) {
         try {
-            Object unused = await(internals.breakIdleConnections(request.call().lockKey()), request.deadline());
+            Object unused =
+                    await(internals.connections(request.call().lockKey()).closeIdle(), request.deadline());
         } catch (LockBackendException e) {
             // The request has failed already.
         }

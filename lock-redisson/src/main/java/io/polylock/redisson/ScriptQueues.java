@@ -2,19 +2,21 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -23,7 +25,7 @@ import java.util.function.Supplier;
  * other. The queues leave some connections of the client to renewals, which do not pass through them, and to the application.
  * Thread-safe.
  */
-final class ScriptQueues implements AutoCloseable {
+final class ScriptQueues {
 
     /** Each kind has its own queue, so that a holder waits for no acquire request, and a release for no replica. */
     enum Kind {
@@ -31,6 +33,9 @@ final class ScriptQueues implements AutoCloseable {
         HAND_OVER,
         RELEASE
     }
+
+    /** The job of the threads that send batches and await their replies. */
+    static final String SENDER = "sender";
 
     /**
      * The size of a usual request. Netty's writes do not block, so it only limits a batch to 128 requests, which are all unknown if
@@ -47,7 +52,7 @@ final class ScriptQueues implements AutoCloseable {
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
-    private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
+    private final BackendThreads threads;
 
     private final Map<String, Master> byAddress = new ConcurrentHashMap<>();
 
@@ -64,10 +69,15 @@ final class ScriptQueues implements AutoCloseable {
         }
     }
 
-    ScriptQueues(RedissonInternals internals, ScriptExecutor executor, ReplicaAcknowledgement acknowledgement) {
+    ScriptQueues(
+            RedissonInternals internals,
+            ScriptExecutor executor,
+            ReplicaAcknowledgement acknowledgement,
+            BackendThreads threads) {
         this.internals = internals;
         this.executor = executor;
         this.acknowledgement = acknowledgement;
+        this.threads = threads;
     }
 
     /** Returns the reply of a script. It runs on the calling thread while few requests are under way. */
@@ -91,56 +101,48 @@ final class ScriptQueues implements AutoCloseable {
     }
 
     /** Sends a script for each list of leases in few round trips from the calling thread, past the queues. */
-    List<BatchedRequest<Supplier<ScriptCall>, Object>> runNow(
+    List<ScriptResult> runNow(
             List<List<LockRequest>> leases, Function<List<LockRequest>, ScriptCall> script, Deadline deadline) {
+        executor.requireOpen();
+        if (leases.isEmpty()) {
+            return List.of();
+        }
         List<Supplier<ScriptCall>> calls = leases.stream()
                 .<Supplier<ScriptCall>>map(some -> () -> script.apply(some))
                 .toList();
-        return leases.isEmpty()
-                ? List.of()
-                : master(() -> internals.key(leases.get(0).get(0).name()))
-                        .queue(Kind.HAND_OVER)
-                        .runNow(calls, deadline);
+        return queue(Kind.HAND_OVER, leases.get(0).get(0)).runNow(calls, deadline).stream()
+                .map(request -> ScriptResult.of(request::reply))
+                .toList();
     }
 
     /** Runs a script without blocking. */
     CompletableFuture<Object> submit(Kind kind, LockRequest request, Supplier<ScriptCall> call) {
-        try {
+        return Futures.started(() -> {
             executor.requireOpen();
-            return master(() -> internals.key(request.name()))
-                    .queue(kind)
-                    .submit(call, Deadline.in(request.answerWithin()));
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+            return queue(kind, request).submit(call, Deadline.in(request.answerWithin()));
+        });
     }
 
-    @Override
-    public void close() {
-        threads.close();
+    private RequestQueue<Supplier<ScriptCall>, Object> queue(Kind kind, LockRequest request) {
+        return master(() -> internals.key(request.name())).queue(kind);
     }
 
     private Master master(Supplier<String> key) {
-        return byAddress.computeIfAbsent(
-                executor.masterOf(key), absent -> new Master(newQueues(), new AtomicInteger()));
+        return byAddress.computeIfAbsent(executor.masterOf(key), absent -> newMaster());
     }
 
-    private Map<Kind, RequestQueue<Supplier<ScriptCall>, Object>> newQueues() {
+    private Master newMaster() {
         int connections = AcquireLimiter.unreserved(internals.poolSize());
-        Executor senderThreads = threads.pool("sender");
         var shared = new RequestQueue.Pool(threads, connections, executor::place, executor::notSentInTime)
-                .withSenders(senderThreads, MOST_SENDERS);
-        Repetitions repetitions = new Repetitions(internals, senderThreads);
-        return Map.of(
-                Kind.ACQUIRE, newQueue(AcquireLimiter.unreserved(connections), shared, repetitions),
-                Kind.HAND_OVER, newQueue(connections, shared, repetitions),
-                Kind.RELEASE, newQueue(connections, shared, repetitions));
-    }
-
-    private RequestQueue<Supplier<ScriptCall>, Object> newQueue(
-            int connections, RequestQueue.Pool shared, Repetitions repetitions) {
-        return new RequestQueue<>(
-                shared, connections, call -> BYTES, batch -> new QueuedBatch(executor, acknowledgement, repetitions)
-                        .run(batch));
+                .withSenders(threads.pool(SENDER), MOST_SENDERS);
+        Repetitions repetitions = new Repetitions(internals, threads);
+        Consumer<List<BatchedRequest<Supplier<ScriptCall>, Object>>> runBatch =
+                batch -> new QueuedBatch(executor, acknowledgement, repetitions).run(batch);
+        Master master = new Master(new EnumMap<>(Kind.class), new AtomicInteger());
+        for (Kind kind : Kind.values()) {
+            int most = kind == Kind.ACQUIRE ? AcquireLimiter.unreserved(connections) : connections;
+            master.queues.put(kind, new RequestQueue<>(shared, most, call -> BYTES, runBatch));
+        }
+        return master;
     }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.OneTimeLog;
 import io.polylock.redisson.SentinelQuery.View;
 import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
@@ -15,7 +17,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Asks the sentinels whether a master without replicas is still the master. A failover takes the replica away from the old master,
@@ -37,11 +38,11 @@ final class SentinelCheck {
 
     private final SentinelQuery query;
     private final String place;
-    private final AtomicBoolean warned = new AtomicBoolean();
+    private final OneTimeLog log = new OneTimeLog();
 
     private volatile Optional<InetSocketAddress> unconfirmed = Optional.empty();
 
-    // guarded by this
+    @GuardedBy("this")
     private Optional<Poll> lastPoll = Optional.empty();
 
     /** One question to all sentinels. */
@@ -104,11 +105,9 @@ final class SentinelCheck {
         boolean forbidden = poll.answers.stream().anyMatch(answer -> answer.handle((view, failure) ->
                         failure != null && RedissonErrors.of(place, failure).outcome() == Outcome.REFUSED)
                 .getNow(false));
-        if (forbidden && warned.compareAndSet(false, true)) {
-            SafeLog.log(
-                    Level.WARNING,
-                    "after a failover, the old master of " + place + " may grant locks until Redisson's next scan: the"
-                            + " sentinels do not permit the command SENTINEL MASTER; permit it");
+        if (forbidden) {
+            log.warn("after a failover, the old master of " + place + " may grant locks until Redisson's next scan: the"
+                    + " sentinels do not permit the command SENTINEL MASTER; permit it");
         }
         return forbidden;
     }

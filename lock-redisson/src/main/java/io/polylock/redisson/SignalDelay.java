@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 /**
  * The delay between a release and the request for the lock. A release wakes all waiting managers, and without the delay a manager
  * that had the lock recently could overtake one that waits longer. Thread-safe.
@@ -20,7 +22,10 @@ final class SignalDelay {
     private static final long LONGEST_MILLIS = 50;
     private static final int RELEASES_PER_LONG_DELAY = 16;
 
+    @GuardedBy("this")
     private long ahead;
+
+    @GuardedBy("this")
     private long ownReleasesInARow;
 
     /** @param ahead the number of managers that waited when this one released the lock last */

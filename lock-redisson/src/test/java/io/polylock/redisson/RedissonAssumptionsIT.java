@@ -232,7 +232,7 @@ class RedissonAssumptionsIT {
         assertThat(internals.checksReplicas())
                 .as("with one server there are no replicas to check")
                 .isFalse();
-        assertThat(internals.masters()).hasSize(1);
+        assertThat(internals.slotsOfMasters()).hasSize(1);
     }
 
     private static void lockAndUnlock(String name) {

@@ -81,7 +81,7 @@ class RedissonTlsIT {
     void aServerWithAnUntrustedCertificateIsRefused() {
         assertThat(failure("rediss://" + place(server) + "?" + CONNECT_TIMEOUT))
                 .hasMessage("no connection to redissons://" + place(server)
-                        + "/0: its certificate is not signed by an authority in the client's trust store");
+                        + "/0: its certificate is not signed by a trusted authority (option trustStore)");
     }
 
     @Test
@@ -89,7 +89,7 @@ class RedissonTlsIT {
         TestCertificates others = TestCertificates.createFor("dns:elsewhere.invalid");
         try (RedisServer another = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(others))) {
             assertThat(failure(another.url() + "&" + CONNECT_TIMEOUT))
-                    .hasMessageContaining(": its certificate is invalid: ")
+                    .hasMessageContaining(": its certificate is for another host: ")
                     .hasMessageContaining("127.0.0.1");
         }
     }

@@ -14,10 +14,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Lets exclusive leases with the same TTL share a script, which renews all of them or none. If it does not confirm them, each lease gets
@@ -26,12 +29,14 @@ import java.util.function.BooleanSupplier;
  *
  * @param isCluster a cluster gets a script for each lease, because few leases have the same slot
  * @param scripts runs one script for each list of leases, and returns one result for each script
+ * @param ownership translates the reply of such a script
  * @param probe runs {@link #PROBE} on the locks of the requests, and returns its reply
  */
 public record SharedRenewals(
         BooleanSupplier isCluster,
-        BiFunction<List<List<LockRequest>>, Deadline, List<RenewResult>> scripts,
-        BiFunction<List<LockRequest>, Deadline, String> probe)
+        BiFunction<List<List<LockRequest>>, Deadline, List<ScriptResult>> scripts,
+        Function<Object, Ownership> ownership,
+        BiFunction<List<LockRequest>, Deadline, Object> probe)
         implements BatchRenewal {
 
     /** KEYS: locks. Returns a character for each: 1 if it is taken, and 0 if not. */
@@ -55,30 +60,45 @@ public record SharedRenewals(
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
         Deadline deadline = deadlineOf(requests);
-        RenewResult[] results = new RenewResult[requests.size()];
-        List<List<Integer>> unsent = divide(requests);
-        do {
-            List<RenewResult> replies = scripts.apply(
-                    unsent.stream()
-                            .map(script -> script.stream().map(requests::get).toList())
-                            .toList(),
-                    deadline);
-            List<List<Integer>> alone = new ArrayList<>();
-            for (int i = 0; i < unsent.size(); i++) {
-                RenewResult reply = replies.get(i);
-                for (int position : unsent.get(i)) {
-                    boolean staysUnknown = reply instanceof RenewResult.Failed
-                            && results[position] instanceof RenewResult.Failed shared
-                            && shared.failure().outcome() == Outcome.UNKNOWN;
-                    results[position] = staysUnknown ? results[position] : reply;
-                    if (unsent.get(i).size() > 1 && !reply.equals(RENEWED)) {
-                        alone.add(List.of(position));
-                    }
-                }
+        Map<LockRequest, RenewResult> results = new IdentityHashMap<>();
+        List<LockRequest> alone = new ArrayList<>();
+        List<List<LockRequest>> shares = divide(requests);
+        Iterator<RenewResult> ofShares = run(shares, deadline).iterator();
+        for (List<LockRequest> share : shares) {
+            RenewResult result = ofShares.next();
+            share.forEach(lease -> results.put(lease, result));
+            if (share.size() > 1 && !result.equals(RENEWED)) {
+                alone.addAll(share);
             }
-            unsent = alone;
-        } while (!unsent.isEmpty());
-        return List.of(results);
+        }
+        if (!alone.isEmpty()) {
+            Iterator<RenewResult> ofLeases = runAlone(alone, deadline).iterator();
+            alone.forEach(lease -> results.merge(lease, ofLeases.next(), SharedRenewals::afterRepetition));
+        }
+        return requests.stream().map(results::get).toList();
+    }
+
+    /** A failure of the repetition does not show that the shared script was not applied. */
+    private static RenewResult afterRepetition(RenewResult shared, RenewResult own) {
+        boolean wasUnknown =
+                shared instanceof RenewResult.Failed failed && failed.failure().outcome() == Outcome.UNKNOWN;
+        return wasUnknown && own instanceof RenewResult.Failed ? shared : own;
+    }
+
+    private List<RenewResult> runAlone(List<LockRequest> leases, Deadline deadline) {
+        return run(leases.stream().map(List::of).toList(), deadline);
+    }
+
+    private List<RenewResult> run(List<List<LockRequest>> leases, Deadline deadline) {
+        return scripts.apply(leases, deadline).stream().map(this::translate).toList();
+    }
+
+    private RenewResult translate(ScriptResult result) {
+        try {
+            return new RenewResult.Answered(ownership.apply(result.value()));
+        } catch (LockBackendException e) {
+            return new RenewResult.Failed(e);
+        }
     }
 
     @Override
@@ -90,7 +110,7 @@ public record SharedRenewals(
                         .<RenewResult>mapToObj(mark ->
                                 new RenewResult.Answered(mark == '1' ? Ownership.OTHER_OWNER : Ownership.ABSENT))
                         .toList()
-                : scripts.apply(requests.stream().map(List::of).toList(), deadline);
+                : runAlone(requests, deadline);
     }
 
     /** Returns an empty text if each lock needs a script of its own. A probe has half as many keys as a renewal, and no owners. */
@@ -101,7 +121,7 @@ public record SharedRenewals(
             return "";
         }
         try {
-            return probe.apply(requests, deadline);
+            return ReplyValues.text(probe.apply(requests, deadline));
         } catch (LockBackendException e) {
             if (deadline.hasPassed() || Thread.currentThread().isInterrupted()) {
                 throw e;
@@ -124,14 +144,13 @@ public record SharedRenewals(
                 .orElse(Duration.ZERO));
     }
 
-    /** The positions of the leases of each script. */
-    private List<List<Integer>> divide(List<LockRequest> requests) {
+    /** The leases of each script. */
+    private List<List<LockRequest>> divide(List<LockRequest> requests) {
         int most = isCluster.getAsBoolean() ? 1 : Math.min(MOST_LEASES, MOST_BYTES_OF_NAMES / longestName(requests));
-        List<List<Integer>> all = new ArrayList<>();
-        Map<Long, List<Integer>> lastByTtl = new HashMap<>();
-        for (int i = 0; i < requests.size(); i++) {
-            LockRequest request = requests.get(i);
-            List<Integer> script = request.isRead()
+        List<List<LockRequest>> all = new ArrayList<>();
+        Map<Long, List<LockRequest>> lastByTtl = new HashMap<>();
+        for (LockRequest request : requests) {
+            List<LockRequest> script = request.isRead()
                     ? new ArrayList<>()
                     : lastByTtl.compute(
                             request.ttlMillis(),
@@ -139,7 +158,7 @@ public record SharedRenewals(
             if (script.isEmpty()) {
                 all.add(script);
             }
-            script.add(i);
+            script.add(request);
         }
         return all;
     }

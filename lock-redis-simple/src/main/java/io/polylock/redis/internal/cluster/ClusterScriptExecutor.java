@@ -4,6 +4,8 @@ package io.polylock.redis.internal.cluster;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
@@ -63,7 +65,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         this.threads = threads;
         this.topology = topology;
         this.lookUps = new RequestQueue<>(
-                new RequestQueue.Pool(threads, 1, topology::place, () -> RedisErrors.noTimeLeft(topology.place())),
+                new RequestQueue.Pool(threads, 1, topology::place, () -> RequestFailures.noTimeLeft(topology.place())),
                 1,
                 slot -> 1,
                 batch -> batch.forEach(request -> lookUp(topology, request)));
@@ -81,12 +83,13 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
 
     /** Sends a batch to each master at the same time, so that a master that does not answer does not delay the other ones. */
     @Override
-    public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        Result[] results = new Result[calls.size()];
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
+        ScriptResult[] results = new ScriptResult[calls.size()];
         runBatches(calls, IntStream.range(0, results.length), results, deadline);
         // if one slot has moved, many have: a second batch for all of them, then single requests for the rest
         runBatches(calls, misdirected(results), results, deadline);
-        misdirected(results).forEach(i -> results[i] = runSingle(calls.get(i), deadline));
+        misdirected(results)
+                .forEach(i -> results[i] = ScriptResult.of(() -> run(calls.get(i), QueueKind.HOLDER, deadline)));
         return List.of(results);
     }
 
@@ -119,23 +122,23 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     }
 
     /** Runs the scripts at some positions, and stores their results there. */
-    private void runBatches(List<Script.Call> calls, IntStream selected, Result[] results, Deadline deadline) {
+    private void runBatches(List<Script.Call> calls, IntStream selected, ScriptResult[] results, Deadline deadline) {
         Map<Host, List<Integer>> byMaster = new HashMap<>();
         for (int i : selected.toArray()) {
             try {
                 byMaster.computeIfAbsent(topology.master(slot(calls.get(i)), deadline), node -> new ArrayList<>())
                         .add(i);
             } catch (LockBackendException e) {
-                results[i] = new Result.Failed(e);
+                results[i] = new ScriptResult.Failed(e);
             }
         }
         List<CompletableFuture<Void>> batches = new ArrayList<>();
         byMaster.forEach((node, positions) -> batches.add(runOnWorker(() -> {
             List<Script.Call> batch = positions.stream().map(calls::get).toList();
-            List<Result> replies = topology.node(node).runAll(batch, deadline);
+            List<ScriptResult> replies = topology.node(node).runAll(batch, deadline);
             for (int i = 0; i < replies.size(); i++) {
                 results[positions.get(i)] = replies.get(i);
-                if (replies.get(i) instanceof Result.Failed failed) {
+                if (replies.get(i) instanceof ScriptResult.Failed failed) {
                     updateTopology(node, slot(batch.get(i)), failed.failure());
                 }
             }
@@ -143,18 +146,10 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         batches.forEach(CompletableFuture::join);
     }
 
-    private Result runSingle(Script.Call call, Deadline deadline) {
-        try {
-            return new Result.Reply(run(call, QueueKind.HOLDER, deadline));
-        } catch (LockBackendException e) {
-            return new Result.Failed(e);
-        }
-    }
-
     /** The positions of scripts that did not run, and may run on another node or a moment later. */
-    private static IntStream misdirected(Result[] results) {
+    private static IntStream misdirected(ScriptResult[] results) {
         return IntStream.range(0, results.length)
-                .filter(i -> results[i] instanceof Result.Failed failed && isRepeatable(failed.failure()));
+                .filter(i -> results[i] instanceof ScriptResult.Failed failed && isRepeatable(failed.failure()));
     }
 
     private static boolean isRepeatable(LockBackendException failure) {
@@ -310,7 +305,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                     threads.clock().newPause().await(time);
                 }
             } catch (InterruptedException e) {
-                throw RedisErrors.interrupted(place(), e);
+                throw RequestFailures.interrupted(place(), e);
             }
         }
     }

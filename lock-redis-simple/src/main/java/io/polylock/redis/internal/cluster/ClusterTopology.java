@@ -5,10 +5,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.connection.Polling;
 import io.polylock.redis.internal.execution.NodeExecutor;
-import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -225,7 +225,7 @@ public final class ClusterTopology implements AutoCloseable {
                         .or(() -> Optional.of(e));
             }
         }
-        throw failure.orElseGet(() -> RedisErrors.noTimeLeft(place()));
+        throw failure.orElseGet(() -> RequestFailures.noTimeLeft(place()));
     }
 
     private SlotMap read(Host node, Deadline deadline) {

@@ -3,6 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.TlsErrors;
 import io.polylock.spi.BackendUrl;
@@ -182,7 +183,7 @@ public final class DirectConnectionPool implements ConnectionPool {
                 throw RedisErrors.allInUse(place());
             }
         } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
+            throw RequestFailures.interrupted(place(), e);
         }
     }
 

@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -171,14 +172,14 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     private <T> T mapErrors(Deadline deadline, Callable<T> work) {
         if (deadline.hasPassed()) {
-            throw RedisErrors.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(place());
         }
         try {
             return work.call();
         } catch (LockBackendException e) {
             throw e;
         } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
+            throw RequestFailures.interrupted(place(), e);
         } catch (NoSuchElementException e) {
             throw e.getCause() instanceof JedisException
                     ? RedisErrors.noConnection(place(), e)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
@@ -24,10 +24,10 @@ public final class MasterQueries {
     public static void lock(Lock lock, Duration longest, String place) {
         try {
             if (!lock.tryLock() && !lock.tryLock(longest.toNanos(), TimeUnit.NANOSECONDS)) {
-                throw RedisErrors.noTimeLeft(place);
+                throw RequestFailures.noTimeLeft(place);
             }
         } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place, e);
+            throw RequestFailures.interrupted(place, e);
         }
     }
 

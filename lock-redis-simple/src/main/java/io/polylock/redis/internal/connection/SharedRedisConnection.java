@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.script.RedisErrors;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.spi.Deadline;
 import java.io.IOException;
 import java.util.Arrays;

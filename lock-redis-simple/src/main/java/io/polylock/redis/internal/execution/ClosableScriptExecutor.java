@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
 import java.util.List;
@@ -40,7 +41,7 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
         requireOpen();
         return executor.runAll(calls, deadline);
     }

@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.RedisErrors;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -49,7 +51,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     @Override
     public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
         if (deadline.hasPassed()) {
-            throw RedisErrors.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(place());
         }
         GuardArgument guard = new GuardArgument();
         FutureTask<Object> reply = new FutureTask<>(() -> executeOnCurrentPool(call, guard));
@@ -68,8 +70,10 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
-        return calls.stream().map(call -> runOne(call, deadline)).toList();
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
+        return calls.stream()
+                .map(call -> ScriptResult.of(() -> run(call, QueueKind.HOLDER, deadline)))
+                .toList();
     }
 
     public UnifiedJedis client() {
@@ -96,7 +100,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
                 } catch (InterruptedException e) {
                     interrupted = true;
                     if (guard.withdrawIfUnsent()) {
-                        throw RedisErrors.interrupted(place(), e);
+                        throw RequestFailures.interrupted(place(), e);
                     }
                 }
             }
@@ -183,14 +187,6 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     private static boolean isFromHandshake(JedisDataException error) {
         return Arrays.stream(error.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals("initializeFromClientConfig"));
-    }
-
-    private Result runOne(Script.Call call, Deadline deadline) {
-        try {
-            return new Result.Reply(run(call, QueueKind.HOLDER, deadline));
-        } catch (LockBackendException e) {
-            return new Result.Failed(e);
-        }
     }
 
     private static List<byte[]> bytes(List<String> texts) {

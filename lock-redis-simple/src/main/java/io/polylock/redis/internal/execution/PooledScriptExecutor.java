@@ -3,6 +3,8 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
@@ -93,18 +95,10 @@ public final class PooledScriptExecutor implements NodeExecutor {
     }
 
     @Override
-    public List<Result> runAll(List<Script.Call> calls, Deadline deadline) {
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
         return holderQueue.runNow(calls.stream().map(RoutedCall::toOwner).toList(), deadline).stream()
-                .map(PooledScriptExecutor::result)
+                .map(request -> ScriptResult.of(request::reply))
                 .toList();
-    }
-
-    private static Result result(BatchedRequest<RoutedCall, Object> request) {
-        try {
-            return new Result.Reply(request.reply());
-        } catch (LockBackendException e) {
-            return new Result.Failed(e);
-        }
     }
 
     @Override
@@ -156,7 +150,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
                 throw RedisErrors.allInUse(place());
             }
         } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place(), e);
+            throw RequestFailures.interrupted(place(), e);
         }
     }
 
@@ -214,7 +208,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
 
     private void requireTime(Deadline deadline) {
         if (deadline.hasPassed()) {
-            throw RedisErrors.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(place());
         }
     }
 }

@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.execution.RoutedCall.Route;
 import io.polylock.redis.internal.script.RedisErrors;
@@ -141,7 +142,7 @@ final class ScriptBatch {
         for (BatchedRequest<RoutedCall, Object> request : notCached) {
             Script.Call call = request.content().call();
             if (request.deadline().hasPassed()) {
-                request.failed(RedisErrors.noTimeLeft(executor.place()));
+                request.failed(RequestFailures.noTimeLeft(executor.place()));
             } else {
                 connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
                 sent.add(request);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import io.polylock.LockBackendException;
-import io.polylock.redis.internal.script.ReplyValues;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
 import java.util.List;
@@ -10,21 +10,11 @@ import java.util.List;
 /** Runs Lua scripts on Redis. Thread-safe. */
 public interface ScriptExecutor extends AutoCloseable {
 
-    /** The result of one script of a batch. */
-    sealed interface Result {
-
-        /** The reply of the server. */
-        record Reply(Object value) implements Result {}
-
-        /** The error that took the place of a reply. */
-        record Failed(LockBackendException failure) implements Result {}
-    }
-
     /** Runs a script. Returns {@link ReplyValues#NOTHING} if the server replied {@code null}. */
     Object run(Script.Call call, QueueKind queue, Deadline deadline);
 
     /** Runs several scripts in as few round trips as possible. The results are in the order of the calls. */
-    List<Result> runAll(List<Script.Call> calls, Deadline deadline);
+    List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline);
 
     /**
      * Sets the listener for connections that broke, were silent or led to a replica. It must return quickly. Only an executor with

@@ -3,15 +3,13 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.EvictionWarning;
+import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.spi.Deadline;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import redis.clients.jedis.CommandArguments;
@@ -20,8 +18,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Reads the version, the role and the eviction policy of a server before the first script, by one INFO. Locks need Redis 6.2. If the server
- * has a memory limit, every policy except noeviction may delete a lock that is held, because the key of a lock has a TTL.
+ * Reads the version, the role and the eviction policy of a server before the first script, by one INFO. Locks need Redis 6.2.
  * Thread-safe.
  */
 public final class ServerCheck {
@@ -30,14 +27,13 @@ public final class ServerCheck {
     private static final Duration TIME_LIMIT = Duration.ofMillis(200);
 
     private static final Pattern VERSION = Pattern.compile("(?m)^redis_version:(([0-9]{1,4})\\.([0-9]{1,4})\\S*)");
-    private static final Pattern MEMORY_LIMIT = Pattern.compile("(?m)^maxmemory:[1-9]");
-    private static final Pattern EVICTION = Pattern.compile("(?m)^maxmemory_policy:(?!noeviction\\r?$)(.*?)\\r?$");
 
-    private final AtomicBoolean done = new AtomicBoolean();
+    private final EvictionWarning eviction = new EvictionWarning();
+    private volatile boolean done;
 
     /** Returns true until one check has ended. A server that is refused is checked again before each script. */
     public boolean isPending() {
-        return !done.get();
+        return !done;
     }
 
     /**
@@ -73,7 +69,7 @@ public final class ServerCheck {
             if (e instanceof JedisDataException error && RedisErrors.isConnectionRejected(error)) {
                 throw RedisErrors.refused(place, error);
             }
-            done.set(true);
+            done = true;
             if (e instanceof JedisDataException) {
                 return; // INFO is not permitted
             }
@@ -90,13 +86,8 @@ public final class ServerCheck {
                     Outcome.REFUSED,
                     place + " is a replica that accepts writes, which its master does not get; connect to the master");
         }
-        Matcher eviction = EVICTION.matcher(info);
-        if (done.compareAndSet(false, true) && MEMORY_LIMIT.matcher(info).find() && eviction.find()) {
-            SafeLog.log(
-                    Level.WARNING,
-                    place + " may delete locks that are held when its memory is full (maxmemory-policy "
-                            + eviction.group(1) + "): set it to noeviction, or keep locks on a server of their own");
-        }
+        done = true;
+        eviction.check(place, info);
     }
 
     private static boolean isTooOld(Matcher version) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.feature;
 
+import io.polylock.internal.support.Futures;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.spi.Acquisition;
@@ -48,11 +49,7 @@ public final class RedisAsyncRequests implements AsyncRequests {
 
     /** Sends any operation. Every failure is reported by the stage. */
     <T> CompletableFuture<T> submit(Function<RedisOperations, RedisOperation<T>> operation) {
-        try {
-            return send(operation);
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return Futures.started(() -> send(operation));
     }
 
     /** Sends any operation. Throws if the backend is closed, or an argument is invalid. */

@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.internal.support.redis.ScanPage;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
-import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
@@ -24,21 +25,18 @@ import java.util.Optional;
 /** Lists the locks of one Redis server and their holders. Thread-safe. */
 public final class RedisInspection implements Inspection {
 
-    /** The cursor at the start of a SCAN, and after its end. */
-    public static final String START = "0";
-
     /** A lock that a SCAN found: its type, the beginning of its value, and its remaining TTL. */
     private record FoundLock(LockName name, List<?> record) {}
 
     private final RedisKeys keys;
     private final ScriptCalls calls;
-    private final ReplyParser replies;
+
     private final ScriptExecutor executor;
 
     public RedisInspection(RedisKeys keys, ScriptExecutor executor) {
         this.keys = keys;
         this.calls = new ScriptCalls(keys);
-        this.replies = new ReplyParser(keys);
+
         this.executor = executor;
     }
 
@@ -49,20 +47,15 @@ public final class RedisInspection implements Inspection {
 
     @Override
     public Page list(Optional<String> after, int limit, Duration answerWithin) {
-        String cursor = after.orElse(START);
+        String cursor = after.orElse(ScanPage.START);
         if (!cursor.matches("[0-9]{1,20}")) {
-            throw invalidPosition();
+            throw ScanPage.invalidPosition();
         }
         Deadline deadline = Deadline.in(answerWithin);
         Object reply = executor.run(calls.scan(cursor, limit), QueueKind.ACQUIRE, deadline);
-        if (!(reply instanceof List<?> page && page.size() == 2 && page.get(1) instanceof List<?> records)) {
-            throw RedisErrors.unexpected(executor.place(), ReplyValues.kind(reply));
-        }
-        List<FoundLock> locks = locks(records);
-        String next = ReplyValues.text(page.get(0));
-        return new Page(
-                locks.isEmpty() ? List.of() : holders(locks, deadline),
-                next.equals(START) ? Optional.empty() : Optional.of(next));
+        ScanPage page = ScanPage.of(reply, executor.place());
+        List<FoundLock> locks = locks(page.found());
+        return new Page(locks.isEmpty() ? List.of() : holders(locks, deadline), page.next());
     }
 
     @Override
@@ -83,19 +76,15 @@ public final class RedisInspection implements Inspection {
         return holder;
     }
 
-    public static IllegalArgumentException invalidPosition() {
-        return new IllegalArgumentException("a page must be requested with next() of the page before");
-    }
-
     /** Translates the reply to INSPECT. */
     public Optional<Holder> holder(LockName name, Object reply) {
         if (reply.equals(ReplyValues.NOTHING)) {
             return Optional.empty();
         }
         if (!(reply instanceof List<?> record && record.size() == 4)) {
-            throw RedisErrors.unexpected(executor.place(), ReplyValues.kind(reply));
+            throw RequestFailures.unexpected(executor.place(), reply);
         }
-        return Optional.of(replies.holder(name, record, ReplyValues.orNothing(record.get(3)), executor.place()));
+        return Optional.of(ReplyParser.holder(name, record, ReplyValues.text(record.get(3)), executor.place()));
     }
 
     /** The locks among the keys that a SCAN found. Other keys may have the same prefix. */
@@ -114,13 +103,13 @@ public final class RedisInspection implements Inspection {
         Object reply = executor.run(
                 calls.companions(locks.stream().map(FoundLock::name).toList()), QueueKind.ACQUIRE, deadline);
         if (!(reply instanceof List<?> companions && companions.size() == locks.size())) {
-            throw RedisErrors.unexpected(executor.place(), ReplyValues.kind(reply));
+            throw RequestFailures.unexpected(executor.place(), reply);
         }
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < locks.size(); i++) {
             FoundLock lock = locks.get(i);
-            Object companion = ReplyValues.orNothing(companions.get(i));
-            holders.add(replies.holder(lock.name, lock.record, companion, executor.place()));
+            holders.add(
+                    ReplyParser.holder(lock.name, lock.record, ReplyValues.text(companions.get(i)), executor.place()));
         }
         return holders;
     }

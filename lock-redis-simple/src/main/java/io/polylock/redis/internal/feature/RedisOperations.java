@@ -3,27 +3,31 @@ package io.polylock.redis.internal.feature;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.LockReplies;
+import io.polylock.internal.support.redis.OneTimeLog;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.QueuePosition;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
-import io.polylock.redis.internal.script.ReplyValues;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.ScriptCalls;
 import io.polylock.redis.internal.signal.RedisReleaseSignals;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.Deadline;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Memory;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.RenewResult;
 import io.polylock.spi.Vote;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /** Defines each operation on a lock. The backend and its features only execute them. Thread-safe. */
 public final class RedisOperations {
@@ -31,20 +35,18 @@ public final class RedisOperations {
     private final ScriptCalls calls;
     private final ReplyParser replies;
     private final Optional<RedisReleaseSignals> signals;
-    private final OneTimeMessage polling;
-    private final OneTimeMessage publishForbidden;
+    private final String polling;
+    private final String publishForbidden;
+    private final OneTimeLog log = new OneTimeLog();
 
     /**
      * Creates the operations of a backend.
      *
-     * @param polling is logged when a backend without signals finds a lock taken
-     * @param publishForbidden is logged when a release may not signal a waiting backend
+     * @param polling is logged once when a backend without signals finds a lock taken
+     * @param publishForbidden is logged once when a release may not signal a waiting backend
      */
     public RedisOperations(
-            RedisKeys keys,
-            Optional<RedisReleaseSignals> signals,
-            OneTimeMessage polling,
-            OneTimeMessage publishForbidden) {
+            RedisKeys keys, Optional<RedisReleaseSignals> signals, String polling, String publishForbidden) {
         this.calls = new ScriptCalls(keys);
         this.replies = new ReplyParser(keys);
         this.signals = signals;
@@ -59,7 +61,7 @@ public final class RedisOperations {
             Acquisition acquisition = replies.acquisition(reply, request.name(), place);
             answered(position);
             if (acquisition instanceof Acquisition.Contended && signals.isEmpty()) {
-                polling.log();
+                log.log(Level.INFO, polling);
             }
             return acquisition;
         });
@@ -67,42 +69,30 @@ public final class RedisOperations {
 
     public RedisOperation<Ownership> renew(LockRequest request) {
         return new RedisOperation<>(
-                calls.renew(List.of(request)), QueueKind.HOLDER, request.answerWithin(), replies::ownership);
+                calls.renew(List.of(request)), QueueKind.HOLDER, request.answerWithin(), LockReplies::ownership);
     }
 
-    /** Runs one script for each list of leases, in few round trips. */
-    public List<RenewResult> renewAll(List<List<LockRequest>> leases, ScriptExecutor executor, Deadline deadline) {
-        return executor.runAll(leases.stream().map(calls::renew).toList(), deadline).stream()
-                .map(result -> renewed(result, executor))
-                .toList();
-    }
-
-    public String probe(List<LockRequest> locks, ScriptExecutor executor, Deadline deadline) {
-        return ReplyValues.text(executor.run(calls.probe(locks), QueueKind.ACQUIRE, deadline));
-    }
-
-    private RenewResult renewed(ScriptExecutor.Result result, ScriptExecutor executor) {
-        if (result instanceof ScriptExecutor.Result.Failed failed) {
-            return new RenewResult.Failed(failed.failure());
-        }
-        try {
-            return new RenewResult.Answered(
-                    replies.ownership(((ScriptExecutor.Result.Reply) result).value(), executor.place()));
-        } catch (LockBackendException e) {
-            return new RenewResult.Failed(e);
-        }
+    /** Renews and probes many locks in few round trips. */
+    public BatchRenewal batchRenewal(ScriptExecutor executor, BooleanSupplier isCluster) {
+        return new SharedRenewals(
+                isCluster,
+                (leases, deadline) ->
+                        executor.runAll(leases.stream().map(calls::renew).toList(), deadline),
+                reply -> LockReplies.ownership(reply, executor.place()),
+                (locks, deadline) -> executor.run(calls.probe(locks), QueueKind.ACQUIRE, deadline));
     }
 
     public RedisOperation<Ownership> release(LockRequest request) {
         Script.Call call =
                 request.isRead() ? calls.releaseRead(request) : calls.release(request, queuePosition(request));
         return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), (reply, place) -> {
-            if (ReplyParser.isSignalForbidden(reply)) {
-                publishForbidden.log();
+            boolean isForbidden = reply.equals(ReplyParser.HELD_WITHOUT_SIGNAL);
+            if (isForbidden) {
+                log.warn(publishForbidden);
             }
             Optional<String> signalled = ReplyParser.signalledChannel(reply);
             signals.ifPresent(each -> each.released(request.name(), signalled));
-            return signalled.isPresent() ? Ownership.HELD : replies.ownership(reply, place);
+            return isForbidden || signalled.isPresent() ? Ownership.HELD : LockReplies.ownership(reply, place);
         });
     }
 
@@ -111,7 +101,7 @@ public final class RedisOperations {
                 calls.holdBackReaders(request), QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> reply);
     }
 
-    RedisOperation<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
+    public RedisOperation<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
         return new RedisOperation<>(
                 calls.handOver(giver, heir),
                 QueueKind.HOLDER,
@@ -146,19 +136,19 @@ public final class RedisOperations {
     }
 
     RedisOperation<Memory> memory(Duration answerWithin) {
-        return new RedisOperation<>(calls.memory(), QueueKind.HOLDER, answerWithin, replies::memory);
+        return new RedisOperation<>(calls.memory(), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
     }
 
     RedisOperation<Memory> vouch(Duration answerWithin) {
-        return new RedisOperation<>(calls.vouch(), QueueKind.HOLDER, answerWithin, replies::memory);
+        return new RedisOperation<>(calls.vouch(), QueueKind.HOLDER, answerWithin, ReplyParser::memory);
     }
 
     RedisOperation<Optional<String>> exchangeSettings(String settings, Duration ttl, Duration answerWithin) {
         return new RedisOperation<>(
-                calls.exchangeSettings(settings, ttl), QueueKind.HOLDER, answerWithin, (reply, place) -> Optional.of(
-                                reply)
-                        .filter(byte[].class::isInstance)
-                        .map(ReplyValues::text));
+                calls.exchangeSettings(settings, ttl),
+                QueueKind.HOLDER,
+                answerWithin,
+                (reply, place) -> ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
     }
 
     private Optional<QueuePosition> queuePosition(LockRequest request) {

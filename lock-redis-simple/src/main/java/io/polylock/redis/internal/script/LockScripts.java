@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import java.util.List;
-
 /**
  * The Lua text of the lock scripts. Each script is one request, and checks everything before its first write, so that an error leaves
  * nothing half done. Replies contain large numbers as text, because Redis truncates the doubles of Lua. A script defines few
@@ -46,7 +44,7 @@ public final class LockScripts {
     static final String GROUP_ID = "'^(%x+) shared %x+=%d'";
 
     /** Computes the fencing token of a grant, without a write. Needs {@code held}, the value of the lock key. */
-    private static final String NEXT_TOKEN =
+    static final String NEXT_TOKEN =
             """
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
@@ -76,14 +74,14 @@ public final class LockScripts {
     static final String SLACK = "local slack = math.min(retention / 6, 600000)\n";
 
     /** Writes the companion key. Needs the token as text in {@code token_text}. */
-    private static final String WRITE_COMPANION =
+    static final String WRITE_COMPANION =
             """
             local companion_ttl = math.max(left, math.ceil((token - now) / 1000)) + retention
             redis.call('set', KEYS[2], token_text .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', string.format('%.0f', companion_ttl))
             """;
 
     /** Writes the grant. The companion key comes first, so that a refusal of the second write only leaves a gap in the tokens. */
-    private static final String GRANT = "local token_text = string.format('%.0f', token)\n"
+    static final String GRANT = "local token_text = string.format('%.0f', token)\n"
             + WRITE_COMPANION
             + "redis.call('set', KEYS[1], ARGV[1], 'px', left)\n";
 
@@ -225,124 +223,6 @@ public final class LockScripts {
                     GRANT,
                     "return token_text")
             .withLeaseReply(byte[].class::isInstance);
-
-    /**
-     * {@code memory} returns the id of the server's data and the time since when the data exists. It writes both if the server has
-     * none. {@code text} converts a large number for a reply.
-     */
-    private static final String MEMORY =
-            """
-            local function text(number)
-              return string.format('%.0f', number)
-            end
-            local function memory(key, now)
-              local incarnation = read(key, '')
-              if not incarnation then
-                redis.call('set', key, ARGV[#ARGV] .. ' ' .. text(now))
-                return ARGV[#ARGV], now
-              end
-              return string.match(incarnation, '^([%w-]+) (%d+)$')
-            end
-            """;
-
-    /*
-     * Acquires a lock, or takes it over, on a node of a quorum.
-     * KEYS: 1 lock, 2 companion, 3 waiting list, 4 incarnation.
-     * ARGV: 1 to 3 as in ACQUIRE, 4 owner token of the current holder for a hand-over, or empty; if this backend waits for the lock
-     * 5 its channel, 6 command that adds it to the list; last the id for a new incarnation.
-     * Returns {token, incarnation id, its age in us, the clock in us, owner before (free, own, givers)}, all as text, or the
-     * remaining TTL of the holder in ms.
-     */
-    public static final Script JOIN = Script.of(
-                    RETENTION,
-                    READ,
-                    ADD_TO_WAITING_LIST,
-                    MEMORY,
-                    """
-            local held = read(KEYS[1], '')
-            if held and held ~= ARGV[1] and (ARGV[4] == '' or held ~= ARGV[4]) then
-              read(KEYS[1], '', 'getex')
-              local left = redis.call('pttl', KEYS[1])
-              if ARGV[7] then
-                add_waiter(ARGV[5], ARGV[6])
-              end
-              return left
-            end
-            """,
-                    NEXT_TOKEN,
-                    """
-            local id, since = memory(KEYS[4], now)
-            if not id then
-              return -12
-            end
-            """,
-                    GRANT,
-                    """
-            local before = not held and 'free' or held == ARGV[1] and 'own' or 'givers'
-            return {token_text, id, text(math.max(0, now - since)), text(now), before}
-            """)
-            .withLeaseReply(List.class::isInstance);
-
-    /*
-     * Reads the incarnation: a random id of the server's data, and the time since when the data exists.
-     * KEYS: 1 incarnation.
-     * ARGV: 1 new start time in us, or empty to keep the old one, 2 id for a new incarnation.
-     * Returns {incarnation id, its age in us, the clock in us}, all as text.
-     */
-    public static final Script READ_INCARNATION = Script.of(
-            READ,
-            MEMORY,
-            """
-            local time = redis.call('time')
-            local now = time[1] * 1000000 + time[2]
-            local id, since = memory(KEYS[1], now)
-            if not id then
-              return -12
-            end
-            if ARGV[1] ~= '' then
-              since = ARGV[1]
-              redis.call('set', KEYS[1], id .. ' ' .. since)
-            end
-            return {id, text(math.max(0, now - since)), text(now)}
-            """);
-
-    /*
-     * Stores the fencing token that a quorum has agreed on.
-     * KEYS: 1 lock, 2 companion, 3 incarnation.
-     * ARGV: 1 owner token, 2 fencing token, 3 label, 4 largest clock skew in us, 5 incarnation id that JOIN returned.
-     * Returns 1 confirmed, 0 not the owner, -1 outdated, -2 ahead of the clock, -3 the server lost its data since JOIN.
-     */
-    public static final Script CONFIRM = Script.of(
-                    RETENTION,
-                    READ,
-                    """
-            if read(KEYS[1], '') ~= ARGV[1] then
-              return 0
-            end
-            local token_text = ARGV[2]
-            local token = tonumber(token_text)
-            local companion = read(KEYS[2], '')
-            local stored = companion and tonumber(string.match(companion, '^(%d+) %x+ '))
-            if companion and not stored then
-              return -10
-            end
-            local memory = read(KEYS[3], '')
-            if not companion or not memory or string.match(memory, '^[%w-]+') ~= ARGV[5] then
-              return -3
-            end
-            if stored > token then
-              return -1
-            end
-            local time = redis.call('time')
-            local now = time[1] * 1000000 + time[2]
-            if token - now > tonumber(ARGV[4]) then
-              return -2
-            end
-            local left = redis.call('pttl', KEYS[1])
-            """,
-                    WRITE_COMPANION,
-                    "return 1")
-            .withLeaseReply(reply -> reply.equals(1L));
 
     /** Lets the companion keys outlast leases that are renewed for {@code ttl} ms, the last argument. */
     static final String EXTEND_COMPANIONS =
@@ -545,9 +425,6 @@ public final class LockScripts {
             end
             return companions
             """);
-
-    /** Stores the text ARGV[1] for ARGV[2] ms. Returns the text that it replaces, or null. */
-    static final Script EXCHANGE = Script.of("return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2], 'get')");
 
     private LockScripts() {}
 }

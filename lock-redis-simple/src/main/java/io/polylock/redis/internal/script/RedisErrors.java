@@ -4,9 +4,9 @@ package io.polylock.redis.internal.script;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Causes;
+import io.polylock.internal.support.redis.ConnectionErrors;
 import io.polylock.internal.support.redis.ServerErrors;
 import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -42,12 +42,10 @@ public final class RedisErrors {
                             + setting.get().getMessage(),
                     cause);
         }
+        String text = String.valueOf(causes(cause).root().getMessage());
         String reason = TlsErrors.reason(cause)
-                .orElseGet(() -> isTimeout(cause)
-                        ? "no answer in time"
-                        : causes(cause).root() instanceof UnknownHostException
-                                ? "the host is unknown"
-                                : String.valueOf(causes(cause).root().getMessage()));
+                .or(() -> ConnectionErrors.reason(causes(cause), text))
+                .orElse(text);
         Outcome outcome = TlsErrors.isWithoutTls(cause) ? Outcome.REFUSED : Outcome.NOT_APPLIED;
         return failure(outcome, "no connection to " + place + ": " + reason, cause);
     }
@@ -72,11 +70,6 @@ public final class RedisErrors {
         return new LockBackendException(Outcome.REFUSED, "the given Redis client is closed", cause);
     }
 
-    public static LockBackendException noTimeLeft(String place) {
-        return new LockBackendException(
-                Outcome.NOT_APPLIED, "the time for the answer was over before anything was sent to " + place);
-    }
-
     public static LockBackendException allInUse(String place) {
         return new LockBackendException(Outcome.NOT_APPLIED, inUse(place));
     }
@@ -94,20 +87,6 @@ public final class RedisErrors {
 
     private static String inUse(String place) {
         return "all connections to " + place + " are in use; give the client a larger pool";
-    }
-
-    /** Sets the interrupt flag again, because the engine throws the {@link InterruptedException}. */
-    public static LockBackendException interrupted(String place, Throwable cause) {
-        Thread.currentThread().interrupt();
-        return new LockBackendException(
-                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + place, cause);
-    }
-
-    /** A reply that no lock script sends. */
-    public static LockBackendException unexpected(String place, String reply) {
-        return new LockBackendException(
-                Outcome.UNKNOWN,
-                place + " answered a lock script with " + reply + "; whether the request was applied is unknown");
     }
 
     /** Returns whether the error concerns the server, so that other connections to it would get it too. */
@@ -185,7 +164,7 @@ public final class RedisErrors {
         return causes(failure).find(type);
     }
 
-    private static Causes causes(Throwable failure) {
+    static Causes causes(Throwable failure) {
         return Causes.of(failure, RedisErrors::causeOf);
     }
 

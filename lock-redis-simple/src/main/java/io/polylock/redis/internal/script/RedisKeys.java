@@ -11,28 +11,17 @@ import java.util.Optional;
  * The keys of a lock. The lock itself is a string at prefix + name, as with lock clients of other languages. A companion key has
  * its fencing token and label, and a third key the list of waiting backends. All three are in the same cluster slot. The last two
  * contain a control character, which neither a prefix nor a name may have, so that they never collide with a lock. Immutable.
+ *
+ * @param retention the time by which a companion key outlasts its lock
  */
-public final class RedisKeys {
+public record RedisKeys(String prefix, Retention retention) {
 
     private static final String MARK = "polylock\u0001";
     private static final String WAITING_MARK = "polylock\u0002";
     private static final String INCARNATION = MARK + "node";
 
-    private final String prefix;
-    private final Retention retention;
-
     public RedisKeys(String prefix) {
         this(prefix, Retention.DEFAULT);
-    }
-
-    public RedisKeys(String prefix, Retention retention) {
-        this.prefix = prefix;
-        this.retention = retention;
-    }
-
-    /** The time by which a companion key outlasts its lock. */
-    Retention retention() {
-        return retention;
     }
 
     public String lock(LockName name) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
+import io.polylock.internal.support.redis.ScanPage;
+
 /** The Lua text of the scripts that list locks. */
 final class ScanScripts {
 
@@ -32,25 +34,8 @@ final class ScanScripts {
             """
                     .replace("GROUP_ID", LockScripts.GROUP_ID));
 
-    /*
-     * Lists the keys of locks on a node of a cluster. Does not read them, because keys of a slot that is being moved may be
-     * elsewhere.
-     * ARGV: as SCAN.
-     * Returns {next cursor, {key, ...}}.
-     */
-    static final Script SCAN_KEYS = Script.of(
-            """
-            local cursor, found, steps = ARGV[1], {}, 0
-            repeat
-              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
-              cursor = page[1]
-              for _, key in ipairs(page[2]) do
-                found[#found + 1] = key
-              end
-              steps = steps + 1
-            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
-            return {cursor, found}
-            """);
+    /** Lists the keys of locks on a node of a cluster. */
+    static final Script SCAN_KEYS = Script.of(ScanPage.SCAN_KEYS);
 
     private ScanScripts() {}
 }

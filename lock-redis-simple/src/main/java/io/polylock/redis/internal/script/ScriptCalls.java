@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 
 /** Builds the script call of each operation: the keys, and the arguments as text. Immutable. */
 public final class ScriptCalls {
@@ -18,7 +19,6 @@ public final class ScriptCalls {
     private static final Script PROBE = Script.of(SharedRenewals.PROBE);
 
     private static final Duration LARGEST_SKEW = Duration.ofDays(36_500);
-    private static final long NANOS_PER_MICRO = 1_000;
 
     private final RedisKeys keys;
     private final String retention;
@@ -55,36 +55,36 @@ public final class ScriptCalls {
         position.ifPresent(own -> arguments.addAll(List.of(own.channel(), own.pushCommand())));
         arguments.add(incarnationId());
         arguments.add(retention);
-        return LockScripts.JOIN.on(
+        return QuorumScripts.JOIN.on(
                 List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock), RedisKeys.incarnation()),
                 arguments);
     }
 
     public Script.Call memory() {
-        return LockScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("", incarnationId()));
+        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("", incarnationId()));
     }
 
     /** Sets the start time of the server's data to 1970, so that a quorum trusts the server at once. */
     public Script.Call vouch() {
-        return LockScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("0", incarnationId()));
+        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("0", incarnationId()));
     }
 
     public Script.Call confirm(LockRequest request, String incarnation, long token, Duration maxSkew) {
         Duration skew = maxSkew.compareTo(LARGEST_SKEW) > 0 ? LARGEST_SKEW : maxSkew;
         String lock = keys.lock(request.name());
-        return LockScripts.CONFIRM.on(
+        return QuorumScripts.CONFIRM.on(
                 List.of(lock, RedisKeys.companion(lock), RedisKeys.incarnation()),
                 List.of(
                         request.owner().value(),
                         Long.toString(token),
                         request.label(),
-                        Long.toString(skew.toNanos() / NANOS_PER_MICRO),
+                        Long.toString(TimeUnit.MICROSECONDS.convert(skew)),
                         incarnation,
                         retention));
     }
 
     public Script.Call exchangeSettings(String settings, Duration ttl) {
-        return LockScripts.EXCHANGE.on(
+        return QuorumScripts.EXCHANGE.on(
                 List.of(keys.quorumSettings()), List.of(settings, Long.toString(ttl.toMillis())));
     }
 
@@ -143,7 +143,8 @@ public final class ScriptCalls {
     }
 
     public Script.Call passOn(LockName name) {
-        return LockScripts.PASS_ON.on(lockAndWaitingList(name), List.of());
+        String lock = keys.lock(name);
+        return LockScripts.PASS_ON.on(List.of(lock, RedisKeys.waitingList(lock)), List.of());
     }
 
     public Script.Call inspect(LockName name) {
@@ -184,11 +185,6 @@ public final class ScriptCalls {
     private List<String> lockAndCompanion(LockName name) {
         String lock = keys.lock(name);
         return List.of(lock, RedisKeys.companion(lock));
-    }
-
-    private List<String> lockAndWaitingList(LockName name) {
-        String lock = keys.lock(name);
-        return List.of(lock, RedisKeys.waitingList(lock));
     }
 
     private List<String> allKeys(LockName name) {

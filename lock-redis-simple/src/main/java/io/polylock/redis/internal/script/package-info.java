@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The Lua scripts, their keys and arguments, and the translation of replies and errors. */
+/**
+ * What the backend says to a server, and what the answers mean: the Lua scripts, their keys and arguments, and the translation of replies
+ * and errors. A change of the stored format begins here. Nothing in this package sends a request.
+ */
 @NullMarked
 package io.polylock.redis.internal.script;
 

@@ -4,8 +4,8 @@ package io.polylock.redis.internal.sentinel;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.MasterQueries;
-import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
@@ -114,7 +114,8 @@ public final class MasterLocator implements AutoCloseable {
                 queryLock.unlock();
             }
         }
-        Host master = known.orElseThrow(() -> RedisErrors.noTimeLeft(place())).server();
+        Host master =
+                known.orElseThrow(() -> RequestFailures.noTimeLeft(place())).server();
         watch.start();
         return master;
     }
@@ -162,7 +163,7 @@ public final class MasterLocator implements AutoCloseable {
             awaitEndOfPause(deadline);
         }
         if (threads.remaining(deadline).isZero()) {
-            throw RedisErrors.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(place());
         }
         try {
             Optional<Master> before = known;
@@ -244,7 +245,7 @@ public final class MasterLocator implements AutoCloseable {
         }
         // after the deadline the last sentinel may have had too little time to answer
         unreachable = allAsked && answers == 0 && !threads.remaining(deadline).isZero();
-        throw known.isEmpty() || unreachable ? noAnswer(failures) : RedisErrors.noTimeLeft(place());
+        throw known.isEmpty() || unreachable ? noAnswer(failures) : RequestFailures.noTimeLeft(place());
     }
 
     /** Refused only if all sentinels refused, because otherwise another attempt may succeed. */
@@ -257,6 +258,6 @@ public final class MasterLocator implements AutoCloseable {
                         failure.outcome() == Outcome.REFUSED ? Outcome.REFUSED : Outcome.NOT_APPLIED,
                         "no sentinel names the master '" + service + "': " + failure.getMessage(),
                         failure))
-                .orElseGet(() -> RedisErrors.noTimeLeft(place()));
+                .orElseGet(() -> RequestFailures.noTimeLeft(place()));
     }
 }

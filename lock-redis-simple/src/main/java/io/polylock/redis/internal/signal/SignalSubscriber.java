@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
 import java.util.Objects;
@@ -69,7 +70,7 @@ public interface SignalSubscriber extends AutoCloseable {
         } catch (TimeoutException e) {
             throw RedisErrors.noConnection(place, e);
         } catch (InterruptedException e) {
-            throw RedisErrors.interrupted(place, e);
+            throw RequestFailures.interrupted(place, e);
         }
     }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.redis.internal.script;
+package io.polylock.internal.support.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Values in the replies of scripts. */
+/** Values in the replies of a server. Jedis returns a text as bytes, and Redisson as a string. */
 public final class ReplyValues {
 
     /** Stands for the {@code null} of a reply. */
@@ -18,13 +18,21 @@ public final class ReplyValues {
         return value == null ? NOTHING : value;
     }
 
+    public static boolean isText(Object value) {
+        return value instanceof byte[] || value instanceof String;
+    }
+
+    /** Returns an empty text for a value of another type. */
     public static String text(@Nullable Object value) {
-        return value instanceof byte[] bytes ? new String(bytes, UTF_8) : "";
+        if (value instanceof byte[] bytes) {
+            return new String(bytes, UTF_8);
+        }
+        return value instanceof String text ? text : "";
     }
 
     /** The type of a value, for messages. Never its content, which may be an owner token. */
-    public static String kind(Object value) {
-        if (value instanceof byte[]) {
+    static String kind(Object value) {
+        if (isText(value)) {
             return "a text";
         }
         if (value instanceof Long number) {

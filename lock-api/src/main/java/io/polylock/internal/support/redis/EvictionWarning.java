@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support.redis;
+
+import io.polylock.internal.support.SafeLog;
+import java.lang.System.Logger.Level;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Warns once if a server may evict locks. With a memory limit every policy except noeviction may do so, because the key of a lock has a
+ * TTL. Thread-safe.
+ */
+public final class EvictionWarning {
+
+    private static final Pattern MEMORY_LIMIT = Pattern.compile("(?m)^maxmemory:[1-9]");
+    private static final Pattern POLICY = Pattern.compile("(?m)^maxmemory_policy:(?!noeviction)(\\S+)");
+
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    public EvictionWarning() {}
+
+    /** @param info the answer to {@code INFO}, with the section on memory */
+    public void check(String place, String info) {
+        Matcher policy = POLICY.matcher(info);
+        if (MEMORY_LIMIT.matcher(info).find() && policy.find() && warned.compareAndSet(false, true)) {
+            SafeLog.log(
+                    Level.WARNING,
+                    place + " may delete locks that are held when its memory is full (maxmemory-policy "
+                            + policy.group(1) + "): set it to noeviction, or keep locks on a server of their own");
+        }
+    }
+}

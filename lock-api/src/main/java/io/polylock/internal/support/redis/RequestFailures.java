@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support.redis;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+
+/** The failures of a request that do not depend on the client. The {@code place} is the address of the server. */
+public final class RequestFailures {
+
+    private RequestFailures() {}
+
+    public static LockBackendException noTimeLeft(String place) {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED, "the time for the answer was over before anything was sent to " + place);
+    }
+
+    /** Sets the interrupt flag again, because the engine throws the {@link InterruptedException}. */
+    public static LockBackendException interrupted(String place, Throwable cause) {
+        Thread.currentThread().interrupt();
+        return new LockBackendException(
+                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + place, cause);
+    }
+
+    /** A reply that no lock script sends. */
+    public static LockBackendException unexpected(String place, Object reply) {
+        return answeredWith(place, ReplyValues.kind(reply));
+    }
+
+    static LockBackendException answeredWith(String place, String what) {
+        return new LockBackendException(
+                Outcome.UNKNOWN,
+                place + " answered a lock script with " + what + "; whether the request was applied is unknown");
+    }
+}
