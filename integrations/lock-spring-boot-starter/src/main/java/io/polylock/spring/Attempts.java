@@ -5,6 +5,7 @@ import io.polylock.Lease;
 import io.polylock.LockManager;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /**
@@ -24,17 +25,17 @@ final class Attempts {
     private volatile Optional<Throwable> failure = Optional.empty();
     private volatile long failedNanos;
 
-    private Attempts(LockedMethod method, ProxyMethodInvocation invocation) {
+    private Attempts(LockedMethod method, BooleanSupplier retriesOutsideOfLock) {
         this.method = method;
-        this.freesAfterFailure = method.ifLocked() == IfLocked.SKIP && Retries.areOutsideOfLock(invocation);
+        this.freesAfterFailure = method.ifLocked() == IfLocked.SKIP && retriesOutsideOfLock.getAsBoolean();
     }
 
     /** The copies of an invocation, with which retry advice proceeds, share its attributes. */
-    static Attempts of(LockedMethod method, ProxyMethodInvocation invocation) {
+    static Attempts of(LockedMethod method, ProxyMethodInvocation invocation, BooleanSupplier retriesOutsideOfLock) {
         if (invocation.getUserAttribute(Attempts.class.getName()) instanceof Attempts earlier) {
             return earlier;
         }
-        Attempts first = new Attempts(method, invocation);
+        Attempts first = new Attempts(method, retriesOutsideOfLock);
         invocation.setUserAttribute(Attempts.class.getName(), first);
         return first;
     }

@@ -138,7 +138,7 @@ record BlockingCall(LockedCall call, Transactions transactions) {
     }
 
     private @Nullable Object runBehindFence(List<HeldLocks> locks, LockWait wait) throws Throwable {
-        CurrentLease.Scope fenced = call.fence().enter(call, locks, wait);
+        ThreadContext.Scope fenced = call.fence().enter(call, locks, wait);
         try (fenced) {
             return ThreadLeases.current().run(call, locks);
         }

@@ -43,7 +43,7 @@ public final class CurrentLease {
         if (leases.length == 0) {
             throw new IllegalArgumentException("a @Locked method has at least one lease: pass one");
         }
-        return ThreadLeases.current().enter(new CallLeases(List.of(leases)));
+        return ThreadLeases.current().enter(new CallLeases(List.of(leases)))::close;
     }
 
     /** The time during which a thread has the leases of {@link #use}. */

@@ -14,9 +14,6 @@ import org.springframework.util.ClassUtils;
 /** The entity managers of the current thread. With open-in-view, they outlast its transactions and keep their entities. */
 final class EntityManagers {
 
-    static final String REMEDY =
-            "set spring.jpa.open-in-view=false, or load the entities only within the locked method";
-
     private static final boolean HAS_HIBERNATE =
             ClassUtils.isPresent("org.hibernate.Session", EntityManagers.class.getClassLoader());
 
@@ -27,7 +24,8 @@ final class EntityManagers {
             hibernate(entityManager)
                     .ifPresentOrElse(
                             session -> session.refresh(call),
-                            () -> call.reportStaleData("the starter can refresh entities only with Hibernate", REMEDY));
+                            () -> call.reportStaleData(
+                                    "the starter can refresh entities only with Hibernate", HibernateSession.REMEDY));
         }
     }
 

@@ -85,7 +85,7 @@ final class EntityRefresh {
             collections().stream()
                     .collect(Collectors.groupingBy(LoadedCollection::persister))
                     .forEach((persister, group) -> compareCollections(stored, persister, group));
-            doubts.forEach(cause -> call.reportStaleData(cause, EntityManagers.REMEDY));
+            doubts.forEach(cause -> call.reportStaleData(cause, HibernateSession.REMEDY));
             outdatedCollections.forEach(LoadedCollection::reload);
             copiesOfOutdated.forEach((instance, copy) -> update(Objects.requireNonNull(entities.get(instance)), copy));
             reloadSetsWithChangedHashes();
@@ -138,7 +138,7 @@ final class EntityRefresh {
                             entity.entry(),
                             "The update would overwrite a row: " + describe(entity)
                                     + " is outdated, or a native query has computed one of its columns: "
-                                    + EntityManagers.REMEDY);
+                                    + HibernateSession.REMEDY);
                 }
             }
         } else if (!newVersion && onlyReadOnlyColumns && (hasWritten || entity.hasPendingChange())) {
@@ -282,7 +282,7 @@ final class EntityRefresh {
 
     private RuntimeException outdated(LoadedEntity entity, String obstacle) {
         return new OptimisticLockingFailureException(call.method() + " did not run, because " + describe(entity)
-                + " is outdated, and " + obstacle + ": " + EntityManagers.REMEDY);
+                + " is outdated, and " + obstacle + ": " + HibernateSession.REMEDY);
     }
 
     private static String describe(LoadedEntity entity) {

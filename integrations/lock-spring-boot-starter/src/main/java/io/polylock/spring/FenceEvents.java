@@ -25,7 +25,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
             if (!open.isReadOnly()) {
                 database.prepare(); // The transaction holds no connection yet.
             }
-            open.setFenced(new FencedTransaction(database, open));
+            open.setClaims(new FencedTransaction(database, open));
         });
     }
 
@@ -77,6 +77,6 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
     }
 
     private static Optional<FencedTransaction> fenced(TransactionExecution transaction) {
-        return OpenTransaction.of(transaction).flatMap(OpenTransaction::fenced);
+        return OpenTransaction.of(transaction).flatMap(FencedTransaction::of);
     }
 }

@@ -35,7 +35,7 @@ final class FencedCall {
         this.wait = wait;
     }
 
-    static CurrentLease.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {
+    static ThreadContext.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {
         FencedCall fenced = new FencedCall(call, locks, wait);
         OF_THREAD.get().push(fenced);
         return () -> OF_THREAD.get().pop().end();

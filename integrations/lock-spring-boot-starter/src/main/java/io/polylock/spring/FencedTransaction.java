@@ -25,7 +25,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * A JDBC or JPA transaction, and the rows of the fence that it holds. If an outer transaction of the thread holds a row, an inner one
  * would wait for it in vain. It borrows the claim instead, and checks before its commit that the outer one still has it.
  */
-final class FencedTransaction {
+final class FencedTransaction implements OpenTransaction.Claims {
 
     private final FencedDatabase database;
     private final OpenTransaction open;
@@ -52,6 +52,10 @@ final class FencedTransaction {
         this.open = open;
     }
 
+    static Optional<FencedTransaction> of(OpenTransaction open) {
+        return open.claims().map(FencedTransaction.class::cast);
+    }
+
     /** Returns the transactions in which code on this thread can write, the outermost first. */
     static List<FencedTransaction> writable() {
         return withConnection(OpenTransaction.writable());
@@ -65,7 +69,7 @@ final class FencedTransaction {
 
     private static List<FencedTransaction> withConnection(List<OpenTransaction> transactions) {
         return transactions.stream()
-                .flatMap(each -> each.fenced().stream())
+                .flatMap(each -> of(each).stream())
                 .filter(each -> each.holder.isPresent())
                 .toList();
     }
@@ -175,12 +179,14 @@ final class FencedTransaction {
     }
 
     /** The rows are free now. Callbacks can still write on the connection, but the fence does not cover that. */
-    void completed() {
+    @Override
+    public void completed() {
         holder = Optional.empty();
     }
 
     /** Repeats the claims under which inner transactions have committed, if a rollback may have undone them. */
-    void ended(int status) {
+    @Override
+    public void ended(int status) {
         if (status != TransactionSynchronization.STATUS_COMMITTED || hasLentLaterClaim) {
             database.claimAndCommit(lent.values().stream().filter(Lease::isHeld).toList());
         }

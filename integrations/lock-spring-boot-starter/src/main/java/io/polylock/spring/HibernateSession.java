@@ -16,6 +16,10 @@ import org.hibernate.resource.transaction.spi.TransactionCoordinator;
 /** The entities of one Hibernate session. Uses Hibernate's SPI, because JPA cannot list them. */
 record HibernateSession(SessionImplementor session) {
 
+    /** A constant, so that its use needs no Hibernate. */
+    static final String REMEDY =
+            "set spring.jpa.open-in-view=false, or load the entities only within the locked method";
+
     static Optional<HibernateSession> of(EntityManager entityManager) {
         return entityManager.getDelegate() instanceof SessionImplementor session
                 ? Optional.of(new HibernateSession(session))

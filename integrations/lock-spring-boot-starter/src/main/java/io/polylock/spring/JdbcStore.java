@@ -21,7 +21,7 @@ import org.springframework.util.ReflectionUtils;
 /** Creates the table of the JDBC backend before other beans get the manager, or else when a request needs it. */
 final class JdbcStore {
 
-    private static final Log LOG = LogFactory.getLog(JdbcStore.class);
+    private static final Log LOG = LogFactory.getLog("io.polylock.spring.JdbcStore");
     private static final Executor THREADS = new SimpleAsyncTaskExecutor("polylock-table-");
 
     /** A bean that Spring Boot creates after Flyway, Liquibase and {@code spring.sql.init} have run. */

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
@@ -22,25 +21,6 @@ import org.springframework.util.ReflectionUtils;
 
 /** Finds the parts of a result whose work runs after the method. Compares names, because an application may lack the classes. */
 final class LateWork {
-
-    /** Their work continues after the method. */
-    static final Set<String> ASYNCHRONOUS = Set.of(
-            "io.reactivex.rxjava3.core.Completable",
-            "io.reactivex.rxjava3.core.Maybe",
-            "io.reactivex.rxjava3.core.Observable",
-            "io.reactivex.rxjava3.core.Single",
-            "io.smallrye.mutiny.Uni",
-            "java.util.concurrent.Callable",
-            "java.util.concurrent.CompletionStage",
-            "java.util.concurrent.Flow$Publisher",
-            "java.util.concurrent.Future",
-            "kotlinx.coroutines.Job",
-            "kotlinx.coroutines.flow.Flow",
-            "org.reactivestreams.Publisher",
-            "org.springframework.web.context.request.async.DeferredResult",
-            "org.springframework.web.context.request.async.WebAsyncTask",
-            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
-            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
 
     /** Their work runs when the receiver asks for it. */
     private static final Pattern LAZY = Pattern.compile(
@@ -133,7 +113,7 @@ final class LateWork {
                     .stream().limit(ELEMENTS);
         }
         return role == Role.CONTAINER
-                ? supertypes(value.getClass())
+                ? ResultKind.supertypes(value.getClass())
                         .flatMap(type -> Stream.of(type.getDeclaredFields()))
                         .filter(LateWork::isReadable)
                         .map(field -> read(field, value))
@@ -151,10 +131,10 @@ final class LateWork {
     }
 
     private static Role roleOf(Class<?> type) {
-        List<String> names = supertypes(type).map(Class::getName).toList();
+        List<String> names = ResultKind.supertypes(type).map(Class::getName).toList();
         if (type.isEnum() || names.contains("reactor.core.Fuseable$ScalarCallable")) {
             return Role.VALUE; // Mono.just and Mono.empty have their result.
-        } else if (names.stream().anyMatch(ASYNCHRONOUS::contains)) {
+        } else if (names.stream().anyMatch(ResultKind.ASYNCHRONOUS::contains)) {
             return Role.WORK;
         } else if (RESPONSE.matcher(type.getName()).matches()
                 || names.contains("org.springframework.http.HttpEntity")) {
@@ -180,18 +160,11 @@ final class LateWork {
 
     /** The class itself may be a lambda, or differ between the calls of a method. */
     private static String nameOf(Class<?> type) {
-        return supertypes(type)
-                .filter(each -> ASYNCHRONOUS.contains(each.getName())
+        return ResultKind.supertypes(type)
+                .filter(each -> ResultKind.ASYNCHRONOUS.contains(each.getName())
                         || LAZY.matcher(each.getName()).matches())
                 .map(each -> each == BaseStream.class ? "Stream" : each.getSimpleName())
                 .findFirst()
                 .orElse("a function");
-    }
-
-    /** Includes the type itself. */
-    static Stream<Class<?>> supertypes(Class<?> type) {
-        Stream<Class<?>> direct =
-                Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
-        return Stream.concat(Stream.of(type), direct.flatMap(LateWork::supertypes));
     }
 }

@@ -19,7 +19,7 @@ import org.springframework.util.ClassUtils;
 /** Opens the lock manager of the application on the store of {@code polylock.url}, or on a connection that exists. */
 final class LockManagerOpener {
 
-    private static final Log LOG = LogFactory.getLog(LockManagerOpener.class);
+    private static final Log LOG = LogFactory.getLog("io.polylock.spring.LockManagerOpener");
 
     /** Longer than a usual request, because the first one loads the client while the application starts. */
     private static final Duration FIRST_ANSWER_WITHIN = Duration.ofSeconds(5);

@@ -32,11 +32,6 @@ record LockedCall(
         return locks.keySet();
     }
 
-    static Class<?> targetTypeOf(MethodInvocation invocation) {
-        Object target = invocation.getThis();
-        return target == null ? invocation.getMethod().getDeclaringClass() : target.getClass();
-    }
-
     LockSettings settingsOf(String name) {
         return Objects.requireNonNull(locks.get(name));
     }

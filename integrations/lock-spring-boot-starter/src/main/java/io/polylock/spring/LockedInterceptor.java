@@ -42,11 +42,12 @@ final class LockedInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LockedMethod method = methods.of(invocation);
+        ProxyMethodInvocation onProxy = (ProxyMethodInvocation) invocation;
         LockedCall call = new LockedCall(
                 invocation,
                 method,
                 method.locksFor(invocation),
-                Attempts.of(method, (ProxyMethodInvocation) invocation),
+                Attempts.of(method, onProxy, () -> Retries.areOutsideOfLock(onProxy)),
                 manager.obtain(),
                 observationRegistry.obtain(),
                 staleData.obtain(),

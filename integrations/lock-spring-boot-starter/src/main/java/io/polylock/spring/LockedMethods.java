@@ -55,8 +55,13 @@ final class LockedMethods extends StaticMethodMatcherPointcut {
         return in(type).containsKey(AopUtils.getMostSpecificMethod(method, type));
     }
 
+    static Class<?> targetTypeOf(MethodInvocation invocation) {
+        Object target = invocation.getThis();
+        return target == null ? invocation.getMethod().getDeclaringClass() : target.getClass();
+    }
+
     LockedMethod of(MethodInvocation call) {
-        Class<?> type = LockedCall.targetTypeOf(call);
+        Class<?> type = targetTypeOf(call);
         return Optional.ofNullable(in(type).get(AopUtils.getMostSpecificMethod(call.getMethod(), type)))
                 .map(this::read)
                 .orElseThrow(() -> new IllegalStateException("no @Locked on " + call.getMethod()));

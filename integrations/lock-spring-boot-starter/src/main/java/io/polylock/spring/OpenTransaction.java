@@ -30,6 +30,16 @@ final class OpenTransaction {
     private static final ThreadLocal<List<OpenTransaction>> OF_THREAD =
             ThreadLocal.withInitial(CopyOnWriteArrayList::new);
 
+    /** The rows of the fence that a transaction holds. */
+    interface Claims {
+
+        /** The commit or rollback has begun. */
+        void completed();
+
+        /** The last callback has run, and the locks are still held. */
+        void ended(int status);
+    }
+
     private enum Phase {
         BEGINNING,
         RUNNING,
@@ -50,7 +60,7 @@ final class OpenTransaction {
     private final AtomicInteger pendingCallbacks = new AtomicInteger();
     private volatile Phase phase = Phase.BEGINNING;
     private volatile boolean suspended;
-    private Optional<FencedTransaction> fenced = Optional.empty();
+    private Optional<Claims> claims = Optional.empty();
 
     private OpenTransaction(Optional<TransactionExecution> execution) {
         this.execution = execution;
@@ -109,18 +119,18 @@ final class OpenTransaction {
         resources.addAll(ownResources);
         phase = Phase.RUNNING;
         registerLastCallback();
-        if (fenced.isPresent() && TransactionSynchronizationManager.isSynchronizationActive()) {
-            TransactionSynchronizationManager.registerSynchronization(new EndOfClaims(fenced.get()));
+        if (claims.isPresent() && TransactionSynchronizationManager.isSynchronizationActive()) {
+            TransactionSynchronizationManager.registerSynchronization(new EndOfClaims(claims.get()));
         }
         return this;
     }
 
-    void setFenced(FencedTransaction transaction) {
-        fenced = Optional.of(transaction);
+    void setClaims(Claims ofFence) {
+        claims = Optional.of(ofFence);
     }
 
-    Optional<FencedTransaction> fenced() {
-        return fenced;
+    Optional<Claims> claims() {
+        return claims;
     }
 
     /** Returns those that the transaction manager has bound at the beginning: none with JTA. */
@@ -218,7 +228,7 @@ final class OpenTransaction {
         if (!releases.isEmpty()) {
             commitLateWrites();
         }
-        fenced.ifPresent(each -> each.ended(status)); // Method references to that class would need lock-jdbc.
+        claims.ifPresent(each -> each.ended(status));
         for (Runnable release : releases) {
             try {
                 release.run();
@@ -250,7 +260,7 @@ final class OpenTransaction {
     }
 
     /** Spring calls no listener before the rollback that follows a failed callback, and the next callbacks must not rely on the claims. */
-    private record EndOfClaims(FencedTransaction transaction) implements TransactionSynchronization {
+    private record EndOfClaims(Claims claims) implements TransactionSynchronization {
 
         @Override
         public int getOrder() {
@@ -259,7 +269,7 @@ final class OpenTransaction {
 
         @Override
         public void afterCompletion(int status) {
-            transaction.completed();
+            claims.completed();
         }
     }
 

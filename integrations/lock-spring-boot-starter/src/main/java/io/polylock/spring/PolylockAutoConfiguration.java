@@ -12,6 +12,7 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -21,6 +22,8 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 
 /**
  * Configures a {@link LockManager}, {@link Locked} methods, and what the application can use with them. Each part is left out if
@@ -61,10 +64,27 @@ public final class PolylockAutoConfiguration {
         return new LockedMethods(new LockedMethodReader(beans.get(), properties));
     }
 
+    /** Reads the property by itself, because the bean exists before those of the application. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static CallFence polylockFence(@Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
-        return CallFence.of(beans.get());
+        if (!Binder.get(beans.get().getBean("environment", Environment.class))
+                .bind("polylock.fence", Boolean.class)
+                .orElse(false)) {
+            return CallFence.OFF;
+        }
+        ClassLoader loader = CallFence.class.getClassLoader();
+        if (!ClassUtils.isPresent("org.springframework.jdbc.datasource.ConnectionHolder", loader)) {
+            throw new InvalidSetupException(
+                    "polylock.fence covers JDBC and JPA transactions, but the application has no spring-jdbc",
+                    "remove polylock.fence, and with R2DBC or MongoDB compare the fencing token in each write");
+        }
+        if (!ClassUtils.isPresent("io.polylock.jdbc.Fence", loader)) {
+            throw new InvalidSetupException(
+                    "polylock.fence needs the module lock-jdbc",
+                    "add the dependency io.polylock:lock-jdbc; the locks stay in their store");
+        }
+        return new SpringFence(beans.get());
     }
 
     @Bean

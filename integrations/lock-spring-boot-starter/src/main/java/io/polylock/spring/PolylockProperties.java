@@ -55,8 +55,16 @@ record PolylockProperties(
         @DefaultValue("4") int poolSize,
         @DefaultValue("false") boolean sharePool,
         @DefaultValue("1h") Duration retention,
-        @DefaultValue("warn") StaleData.Reaction staleData,
+        @DefaultValue("warn") Reaction staleData,
         @DefaultValue("false") boolean fence) {
+
+    /** The values of the property {@code polylock.stale-data}. */
+    enum Reaction {
+        /** The starter logs a warning once for each method and cause, and the method runs. */
+        WARN,
+        /** The call throws {@link IllegalStateException}: before the method, or instead of its result. */
+        FAIL
+    }
 
     private static final String DEFAULT_PREFIX = "lock:";
     private static final String DEFAULT_TABLE = "public.polylock";

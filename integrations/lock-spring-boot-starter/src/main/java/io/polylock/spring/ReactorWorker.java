@@ -24,7 +24,7 @@ final class ReactorWorker implements Scheduler, Executor {
         task = only;
         // Reactor may start a thread, which inherits the class loader of this one and keeps it for the tasks of others.
         ThreadContext.Scope scope = ThreadContext.useLoader(
-                LockedCall.targetTypeOf(call.invocation()).getClassLoader());
+                LockedMethods.targetTypeOf(call.invocation()).getClassLoader());
         try (scope) {
             return Schedulers.boundedElastic().schedule(inContext);
         }

@@ -10,16 +10,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.NativeDetector;
 import org.springframework.http.ResponseEntity;
-import org.springframework.util.ClassUtils;
 import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /** Keeps the locks of a call for a WebFlux response whose body is a {@code Mono}. A {@code Flux} is left out, because it may be endless. */
 final class ResponseBodies {
-
-    static final boolean HAS_WEBFLUX = ClassUtils.isPresent(
-            "org.springframework.web.reactive.function.server.ServerResponse", ResponseBodies.class.getClassLoader());
 
     private final LockedCall call;
     private final List<HeldLocks> locks;
@@ -38,7 +34,7 @@ final class ResponseBodies {
     }
 
     static boolean canRunUnderLock(LockedCall call, Object value) {
-        if (!HAS_WEBFLUX || call.method().resultKind() != ResultKind.MONO || !isResponse(value)) {
+        if (!ResultKind.HAS_WEBFLUX || call.method().resultKind() != ResultKind.MONO || !isResponse(value)) {
             return false;
         }
         List<Object> work = LateWork.in(value);

@@ -3,6 +3,8 @@ package io.polylock.spring;
 
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
@@ -15,6 +17,28 @@ enum ResultKind {
     /** Also a Kotlin suspend function, which Spring presents to interceptors as a Mono. */
     MONO,
     FLUX;
+
+    static final boolean HAS_WEBFLUX = ClassUtils.isPresent(
+            "org.springframework.web.reactive.function.server.ServerResponse", ResultKind.class.getClassLoader());
+
+    /** The types whose work continues after the method. */
+    static final Set<String> ASYNCHRONOUS = Set.of(
+            "io.reactivex.rxjava3.core.Completable",
+            "io.reactivex.rxjava3.core.Maybe",
+            "io.reactivex.rxjava3.core.Observable",
+            "io.reactivex.rxjava3.core.Single",
+            "io.smallrye.mutiny.Uni",
+            "java.util.concurrent.Callable",
+            "java.util.concurrent.CompletionStage",
+            "java.util.concurrent.Flow$Publisher",
+            "java.util.concurrent.Future",
+            "kotlinx.coroutines.Job",
+            "kotlinx.coroutines.flow.Flow",
+            "org.reactivestreams.Publisher",
+            "org.springframework.web.context.request.async.DeferredResult",
+            "org.springframework.web.context.request.async.WebAsyncTask",
+            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
+            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
 
     /**
      * Reads the declared result of a method.
@@ -47,22 +71,29 @@ enum ResultKind {
         boolean bodyRunsUnderLock = kind == MONO
                 && value.toClass().getName().equals("org.springframework.http.ResponseEntity")
                 && value.getGeneric().toClass() == type.toClass()
-                && ResponseBodies.HAS_WEBFLUX;
+                && HAS_WEBFLUX;
         requireComplete(bodyRunsUnderLock ? value.getGeneric(0, 0) : value, description);
         return kind;
     }
 
     private static void requireComplete(ResolvableType value, String description) {
         Class<?> type = value.toClass();
-        List<String> names = LateWork.supertypes(type).map(Class::getName).toList();
+        List<String> names = supertypes(type).map(Class::getName).toList();
         if (names.contains("org.springframework.http.HttpEntity")) {
             requireComplete(value.getGeneric(), description);
-        } else if (names.stream().anyMatch(LateWork.ASYNCHRONOUS::contains)) {
+        } else if (names.stream().anyMatch(ASYNCHRONOUS::contains)) {
             throw new InvalidSetupException(
                     "@Locked would release the lock of " + description + " before the work of its "
                             + type.getSimpleName() + " has ended",
                     "return a CompletableFuture, Mono or Flux of the finished result, or let the asynchronous work call a"
                             + " @Locked method of another bean");
         }
+    }
+
+    /** Includes the type itself. */
+    static Stream<Class<?>> supertypes(Class<?> type) {
+        Stream<Class<?>> direct =
+                Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()));
+        return Stream.concat(Stream.of(type), direct.flatMap(ResultKind::supertypes));
     }
 }

@@ -24,7 +24,7 @@ final class Retries {
         return call.getProxy() instanceof Advised proxy
                 && Stream.of(proxy.getAdvisors())
                         .takeWhile(Retries::isNotLock)
-                        .anyMatch(advisor -> repeats(advisor, call.getMethod(), LockedCall.targetTypeOf(call)));
+                        .anyMatch(advisor -> repeats(advisor, call.getMethod(), LockedMethods.targetTypeOf(call)));
     }
 
     /** Returns true if all attempts of a call run under one lock. */

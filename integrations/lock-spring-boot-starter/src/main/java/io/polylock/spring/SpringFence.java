@@ -50,7 +50,7 @@ final class SpringFence implements CallFence, SmartInitializingSingleton {
     }
 
     @Override
-    public CurrentLease.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {
+    public ThreadContext.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {
         return isFenced(call) ? FencedCall.enter(call, locks, wait) : () -> {};
     }
 

@@ -169,7 +169,7 @@ final class SpringTransactions implements Transactions {
 
     private boolean hasPropagation(LockedCall call, Propagation... anyOf) {
         TransactionDefinition transaction = attributes.getTransactionAttribute(
-                call.invocation().getMethod(), LockedCall.targetTypeOf(call.invocation()));
+                call.invocation().getMethod(), LockedMethods.targetTypeOf(call.invocation()));
         return transaction != null
                 && Stream.of(anyOf).anyMatch(each -> each.value() == transaction.getPropagationBehavior());
     }

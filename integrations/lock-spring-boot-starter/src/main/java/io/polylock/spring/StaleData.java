@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.PolylockProperties.Reaction;
+
 /** Tells the application that a {@link Locked} method may get stale data, or let the next holder get it. Thread-safe. */
 final class StaleData {
-
-    /** The values of the property {@code polylock.stale-data}. */
-    enum Reaction {
-        /** The starter logs a warning once for each method and cause, and the method runs. */
-        WARN,
-        /** The call throws {@link IllegalStateException}: before the method, or instead of its result. */
-        FAIL
-    }
 
     private final Reaction reaction;
     private final OneTimeWarnings warnings = new OneTimeWarnings();

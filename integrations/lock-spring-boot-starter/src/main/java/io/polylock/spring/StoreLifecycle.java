@@ -57,7 +57,7 @@ final class StoreLifecycle
         running = false;
         try {
             if (backend.isPresent() && !backend.get().disconnect(Deadline.in(grace))) {
-                LogFactory.getLog(StoreLifecycle.class)
+                LogFactory.getLog("io.polylock.spring.StoreLifecycle")
                         .warn("Polylock keeps its connections in the stopped application, because calls still wait for"
                                 + " locks: end them and each Leadership before a checkpoint");
             }

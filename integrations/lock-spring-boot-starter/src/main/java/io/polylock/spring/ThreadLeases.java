@@ -107,7 +107,7 @@ final class ThreadLeases {
     }
 
     /** Makes the leases those of the innermost call. */
-    CurrentLease.Scope enter(CallLeases leases) {
+    ThreadContext.Scope enter(CallLeases leases) {
         calls.push(leases);
         OF_THREAD.set(this);
         return () -> {
@@ -126,7 +126,7 @@ final class ThreadLeases {
     @SuppressWarnings("FutureReturnValueIgnored") // The caller of the method gets the future.
     @Nullable
     Object run(LockedCall call, List<HeldLocks> locks) throws Throwable {
-        CurrentLease.Scope scope = enter(CallLeases.of(locks, call.names()));
+        ThreadContext.Scope scope = enter(CallLeases.of(locks, call.names()));
         ofRunningCalls.push(locks);
         try (scope) {
             Object result = call.proceed();
