@@ -2,6 +2,8 @@
 package io.polylock.spring;
 
 import io.polylock.Lease;
+import io.polylock.spring.internal.call.CallLeases;
+import io.polylock.spring.internal.call.ThreadLeases;
 import java.util.List;
 
 /**

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.call.SharedCaches;
+import io.polylock.spring.internal.call.StaleData;
+import io.polylock.spring.internal.method.LockedMethods;
+import io.polylock.spring.internal.store.LockConnections;
+import io.polylock.spring.internal.store.StoreLifecycle;
+import io.polylock.spring.internal.support.PolylockProperties;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;

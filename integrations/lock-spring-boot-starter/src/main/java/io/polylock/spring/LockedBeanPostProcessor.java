@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.internal.advice.Retries;
+import io.polylock.spring.internal.advice.SelfCalls;
+import io.polylock.spring.internal.method.LockedDeclaration;
+import io.polylock.spring.internal.method.LockedMethods;
+import io.polylock.spring.internal.support.OneTimeWarnings;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;

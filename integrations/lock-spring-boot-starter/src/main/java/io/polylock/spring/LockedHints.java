@@ -2,6 +2,8 @@
 package io.polylock.spring;
 
 import io.polylock.spi.BackendFeature;
+import io.polylock.spring.internal.method.LockKey;
+import io.polylock.spring.internal.transaction.SpringTransactions;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Method;
 import java.util.List;

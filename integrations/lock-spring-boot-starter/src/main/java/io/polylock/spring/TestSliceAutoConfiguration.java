@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import io.polylock.LockManager;
+import io.polylock.spring.internal.advice.SliceProxies;
 import java.util.UUID;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

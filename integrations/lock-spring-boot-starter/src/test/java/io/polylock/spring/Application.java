@@ -13,10 +13,10 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Starts applications as users do, and looks at their locks from outside of the locked methods. */
-final class Application {
+public final class Application {
 
     /** Lets a request outlast a stall of the machine. */
-    static final String PATIENT_REQUESTS = "polylock.answer-within=30s";
+    public static final String PATIENT_REQUESTS = "polylock.answer-within=30s";
 
     private Application() {}
 
@@ -36,7 +36,7 @@ final class Application {
         assertThat(lease.isHeld()).isFalse();
     }
 
-    static boolean isFree(LockManager manager, String lockName) {
+    public static boolean isFree(LockManager manager, String lockName) {
         try {
             Optional<Lease> lease = manager.lock(lockName).tryAcquire();
             lease.ifPresent(Lease::close);

@@ -22,6 +22,7 @@ import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import io.polylock.spring.internal.transaction.OpenTransaction;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.polylock.LockManager;
+import io.polylock.spring.internal.support.InvalidSetupException;
 import io.reactivex.rxjava3.core.Single;
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
@@ -37,7 +38,7 @@ import org.springframework.web.servlet.mvc.method.annotation.SseEmitter;
 import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 
 /** Which {@link Locked} methods end the start of the application, because they could run without a lock. */
-class LockedStartTest {
+public class LockedStartTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, LockedBeanPostProcessor.class))
@@ -349,7 +350,7 @@ class LockedStartTest {
         assertThat(log.getAll()).containsOnlyOnce("uses \"orders/#id\" literally");
     }
 
-    static class Job {
+    public static class Job {
         private final AtomicInteger runs = new AtomicInteger();
 
         @Locked("a")

@@ -18,6 +18,7 @@ import io.polylock.Lease;
 import io.polylock.LockManager;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.spring.internal.store.LockStore;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;

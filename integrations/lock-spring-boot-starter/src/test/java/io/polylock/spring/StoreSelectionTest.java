@@ -10,6 +10,8 @@ import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import io.polylock.spring.internal.store.LockStore;
+import io.polylock.spring.internal.support.PolylockProperties;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;

@@ -66,10 +66,11 @@ final class ApiSurface {
         return lines;
     }
 
-    /** The starter has no module descriptor, so all its packages count. */
+    /** The starter has no module descriptor, so all its packages count, except the internal ones. */
     private static Stream<Class<?>> starterTypes() {
         return new ClassFileImporter()
                 .importPackagesOf(Locked.class).stream()
+                        .filter(type -> !isInternal(type.getPackageName()))
                         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC)
                                 || type.getModifiers().contains(JavaModifier.PROTECTED))
                         // A class inside a hidden one may implement a type of a library that is missing here.
@@ -77,6 +78,10 @@ final class ApiSurface {
                                 .allMatch(outer -> outer.getModifiers().contains(JavaModifier.PUBLIC)))
                         .<Class<?>>map(type -> loaded(type.getName()))
                         .filter(ApiSurface::isVisible);
+    }
+
+    static boolean isInternal(String packageName) {
+        return (packageName + ".").contains(".internal.");
     }
 
     /** The modules of the test kit, the test servers, the backends and the integrations. */
@@ -107,7 +112,7 @@ final class ApiSurface {
 
     private static Stream<String> exported(ModuleDescriptor module) {
         return module.exports().stream()
-                .filter(exports -> !exports.isQualified() && !exports.source().contains(".internal."))
+                .filter(exports -> !exports.isQualified() && !isInternal(exports.source()))
                 .map(ModuleDescriptor.Exports::source);
     }
 

@@ -186,7 +186,7 @@ class ArchitectureTest {
                         "io.polylock.redisson.RememberedMaster",
                         "io.polylock.redisson.SentinelQuery",
                         "io.polylock.redisson.ServerAddresses",
-                        "io.polylock.spring.RedissonOfApplication");
+                        "io.polylock.spring.internal.store.RedissonOfApplication");
     }
 
     private static boolean isOnRedissonInternals(Dependency dependency) {

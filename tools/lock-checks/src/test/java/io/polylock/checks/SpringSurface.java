@@ -68,7 +68,8 @@ final class SpringSurface {
     }
 
     private static boolean isHidden(JavaClass type) {
-        return type.getPackageName().equals(Locked.class.getPackageName())
-                && !type.getModifiers().contains(JavaModifier.PUBLIC);
+        return ApiSurface.isInternal(type.getPackageName())
+                || (type.getPackageName().equals(Locked.class.getPackageName())
+                        && !type.getModifiers().contains(JavaModifier.PUBLIC));
     }
 }

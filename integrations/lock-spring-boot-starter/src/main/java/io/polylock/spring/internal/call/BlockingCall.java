@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.call;
+
+import io.polylock.LeaseLostException;
+import io.polylock.Leases;
+import io.polylock.LockTimeoutException;
+import io.polylock.spring.internal.support.ThreadContext;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Acquires the locks of a call on its thread, runs it, and releases the locks after it or after its transaction. */
+public record BlockingCall(LockedCall call, Transactions transactions) {
+
+    public @Nullable Object run() throws Throwable {
+        ThreadLeases thread = ThreadLeases.current();
+        List<HeldLocks> joined = thread.joinedBy(call);
+        LockWait wait = new LockWait(call, Optional.empty());
+        Optional<HeldLocks> acquired;
+        try {
+            acquired = acquireMissing(joined, wait);
+        } catch (RuntimeException e) {
+            wait.skipOrThrow(e);
+            return call.method().resultIfSkipped();
+        }
+        wait.acquired();
+        if (acquired.isPresent()) {
+            return runAndRelease(joined, acquired.get(), wait);
+        }
+        boolean endsWithOuterCall = joined.stream().allMatch(thread::isInCallWith);
+        watchMethod(endsWithOuterCall ? Transactions.Caller.NONE : transactions.callerOf(call));
+        return attempt(() -> runBehindFence(joined, wait));
+    }
+
+    /** Returns nothing if the thread holds all locks already. */
+    private Optional<HeldLocks> acquireMissing(List<HeldLocks> joined, LockWait wait) {
+        try {
+            wait.after(joined.stream().flatMap(locks -> locks.workOn(call.names())))
+                    .get();
+            joined.forEach(locks -> locks.leasesOf(call.names()).forEach(locks::requireHeld));
+            Set<String> missing = HeldLocks.missing(joined, call.names());
+            if (!missing.isEmpty() || joined.stream().anyMatch(BlockingCall::isNewToTransaction)) {
+                transactions.checkData(call);
+            }
+            if (missing.isEmpty()) {
+                return Optional.empty();
+            }
+            Duration longest = joined.isEmpty() ? call.method().waitFor() : wait.remaining();
+            Leases leases = call.manager().acquireAll(missing, longest, call::configure);
+            return Optional.of(new HeldLocks(call, leases.all(), leases::close));
+        } catch (ExecutionException e) {
+            throw (LockTimeoutException) Objects.requireNonNull(e.getCause());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            // Unchecked, because the method may not declare the checked one.
+            CancellationException cancelled =
+                    new CancellationException("the thread was interrupted while it waited for " + call.names() + ", so "
+                            + call.method() + " did not run");
+            cancelled.initCause(e);
+            throw cancelled;
+        }
+    }
+
+    private static boolean isNewToTransaction(HeldLocks locks) {
+        return locks.isKeptByUncheckedTransaction() && !ThreadLeases.current().isInCallWith(locks);
+    }
+
+    /** Runs the call under the locks of outer calls and its own ones. */
+    @SuppressWarnings("FutureReturnValueIgnored") // The caller of the method gets the future.
+    public @Nullable Object runAndRelease(List<HeldLocks> joined, HeldLocks acquired, LockWait wait) throws Throwable {
+        ThreadLeases thread = ThreadLeases.current();
+        List<HeldLocks> all =
+                Stream.concat(joined.stream(), Stream.of(acquired)).toList();
+        Transactions.Caller caller = transactions.callerOf(call);
+        watchMethod(caller);
+        thread.add(acquired);
+        Object result;
+        try {
+            result = runOnCurrentData(all, acquired, wait);
+        } catch (Throwable failure) {
+            try {
+                if (!isKept(acquired, caller)) {
+                    thread.release(acquired);
+                }
+            } catch (LeaseLostException lost) {
+                failure.addSuppressed(lost);
+            }
+            throw failure;
+        }
+        if (isKept(acquired, caller)) {
+            return result;
+        }
+        if (result instanceof CompletableFuture<?> work) {
+            thread.remove(acquired);
+            return acquired.releaseBefore(work);
+        }
+        thread.release(acquired);
+        return result;
+    }
+
+    /** A refusal of the result rolls the transaction of the method back. */
+    private void watchMethod(Transactions.Caller caller) {
+        call.aroundMethod(method -> {
+            caller.beforeMethod();
+            call.fence().beforeMethod(call);
+            Object result = method.proceed();
+            caller.afterMethod();
+            if (!(result instanceof CompletionStage)) {
+                LateWork.report(call, result);
+            }
+            return result;
+        });
+    }
+
+    private boolean isKept(HeldLocks acquired, Transactions.Caller caller) {
+        boolean kept = caller.keep(acquired);
+        if (kept && transactions.isSuspendedBy(call)) {
+            acquired.keepInUncheckedTransaction();
+        }
+        return kept;
+    }
+
+    private @Nullable Object runOnCurrentData(List<HeldLocks> all, HeldLocks acquired, LockWait wait) throws Throwable {
+        return attempt(() -> {
+            transactions.refreshData(call);
+            acquired.requireHeld();
+            return runBehindFence(all, wait);
+        });
+    }
+
+    private @Nullable Object runBehindFence(List<HeldLocks> locks, LockWait wait) throws Throwable {
+        ThreadContext.Scope fenced = call.fence().enter(call, locks, wait);
+        try (fenced) {
+            return ThreadLeases.current().run(call, locks);
+        }
+    }
+
+    private interface Work {
+        @Nullable
+        Object run() throws Throwable;
+    }
+
+    private @Nullable Object attempt(Work work) throws Throwable {
+        call.attempts().started();
+        try {
+            return work.run();
+        } catch (Throwable failure) {
+            call.attempts().failed(failure);
+            throw failure;
+        }
+    }
+}

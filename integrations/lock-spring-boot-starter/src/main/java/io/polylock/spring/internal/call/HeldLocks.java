@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.call;
+
+import io.polylock.Lease;
+import io.polylock.LeaseLostException;
+import io.polylock.LockManager;
+import io.polylock.LockMode;
+import io.polylock.LossCause;
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.method.LockSettings;
+import io.polylock.spring.internal.method.LockedMethod;
+import io.polylock.spring.internal.support.LockThreads;
+import io.polylock.spring.internal.support.ThreadContext;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+/** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
+public final class HeldLocks {
+
+    private record Work(CompletableFuture<?> end, Collection<String> names) {}
+
+    private final LockManager manager;
+    private final LockedMethod acquiredBy;
+    private final Map<String, LockSettings> settings;
+    private final Map<String, Lease> leases = new LinkedHashMap<>();
+    private final Attempts attempts;
+    private final long acquiredNanos = System.nanoTime();
+    private final Runnable release;
+    private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
+    private final List<Work> work = new CopyOnWriteArrayList<>();
+    private volatile boolean refreshedEntities;
+    private volatile boolean keptByUncheckedTransaction;
+
+    /** @param release releases the leases, and throws if one of them was lost */
+    HeldLocks(LockedCall call, List<Lease> leases, Runnable release) {
+        this.manager = call.manager();
+        this.acquiredBy = call.method();
+        this.settings = call.locks();
+        this.attempts = call.attempts();
+        this.release = release;
+        // The actions must not refer to the leases, and so not to this object: the manager renews what is reachable.
+        Map<String, LossCause> causes = losses;
+        for (Lease lease : leases) {
+            String name = lease.lockName();
+            this.leases.put(name, lease);
+            lease.onLost(cause -> causes.put(name, cause));
+        }
+    }
+
+    /**
+     * Returns the locks that a nested call uses, because they include one of its names.
+     *
+     * @throws IllegalStateException if their number of permits is not that of the call, because one of several permits would pass
+     *     for an exclusive lock, or if the call writes and they are held for reading
+     */
+    public static List<HeldLocks> joinedBy(LockedCall call, List<HeldLocks> held) {
+        List<HeldLocks> joined = held.stream()
+                .filter(locks -> locks.manager == call.manager()
+                        && locks.leasesOf(call.names()).findAny().isPresent())
+                .toList();
+        joined.forEach(
+                locks -> locks.leasesOf(call.names()).forEach(lease -> locks.requireUsableBy(call, lease.lockName())));
+        return joined;
+    }
+
+    private void requireUsableBy(LockedCall call, String name) {
+        if (isRead(name) && call.settingsOf(name).mode() == LockMode.WRITE) {
+            throw new IllegalStateException(call.method() + " needs [" + name
+                    + "] for writing, but its caller or its transaction holds the lock for " + acquiredBy
+                    + " with mode = READ, and two readers that wait to write would block each other: lock it for writing in"
+                    + " the outermost method, or write after the reading method and its transaction have ended");
+        }
+        int held = settingsOf(name).permits();
+        int needed = call.settingsOf(name).permits();
+        if (held != needed) {
+            throw new IllegalStateException(call.method() + " needs [" + name + "] with permits = " + needed
+                    + ", but its caller holds the lock for " + acquiredBy + " with permits = " + held
+                    + ": use the same number, or another name");
+        }
+    }
+
+    /** Returns true if this lock is held for reading. All calls that use it then read, so they need not wait for each other. */
+    public boolean isRead(String name) {
+        return leases.containsKey(name) && settingsOf(name).mode() == LockMode.READ;
+    }
+
+    /** Returns the names that none of the locks has, in the order in which they must be acquired. */
+    public static SortedSet<String> missing(List<HeldLocks> locks, Collection<String> names) {
+        SortedSet<String> missing = new TreeSet<>(names);
+        missing.removeIf(name -> locks.stream().anyMatch(several -> several.leases.containsKey(name)));
+        return missing;
+    }
+
+    private LockSettings settingsOf(String name) {
+        return Objects.requireNonNull(settings.get(name));
+    }
+
+    /** The transaction that keeps the locks began before them, and nothing has checked its data for that yet. */
+    void keepInUncheckedTransaction() {
+        keptByUncheckedTransaction = true;
+    }
+
+    boolean isKeptByUncheckedTransaction() {
+        return keptByUncheckedTransaction;
+    }
+
+    /** The entities of open-in-view were compared with their rows while a transaction had claimed these locks. */
+    public void markEntitiesRefreshed() {
+        refreshedEntities = true;
+    }
+
+    public boolean hasRefreshedEntities() {
+        return refreshedEntities;
+    }
+
+    public Attempts attempts() {
+        return attempts;
+    }
+
+    LockManager manager() {
+        return manager;
+    }
+
+    public Collection<Lease> leases() {
+        return leases.values();
+    }
+
+    /** Returns the leases that have one of these names. */
+    Stream<Lease> leasesOf(Collection<String> names) {
+        return names.stream().map(leases::get).filter(Objects::nonNull);
+    }
+
+    public void requireHeld() {
+        leases.values().forEach(this::requireHeld);
+    }
+
+    void requireHeld(Lease lease) {
+        if (!lease.isHeld()) {
+            // The cause may arrive later than the end of the validity.
+            throw new LeaseLostException(lease.lockName(), losses.getOrDefault(lease.lockName(), LossCause.EXPIRED));
+        }
+    }
+
+    /** Keeps the locks until this work, which needs the given names, is complete. */
+    public void keepFor(CompletableFuture<?> more, Collection<String> names) {
+        work.removeIf(earlier -> earlier.end().isDone());
+        work.add(new Work(more, names));
+    }
+
+    /** Returns the running work that needs one of the names, unless that lock is held for reading. */
+    Stream<CompletableFuture<?>> workOn(Collection<String> names) {
+        List<String> exclusive = names.stream()
+                .filter(name -> leases.containsKey(name) && !isRead(name))
+                .toList();
+        return work.stream()
+                .filter(each -> !Collections.disjoint(each.names(), exclusive))
+                .map(Work::end);
+    }
+
+    /**
+     * Releases the locks, or lets another thread release them when the asynchronous work is complete.
+     *
+     * @throws LeaseLostException if the locks were released now, and one of them was lost before
+     */
+    public void release() {
+        if (isWorkDone() && !CacheWrites.needCurrentThread()) {
+            releaseNow();
+        } else {
+            var unused = releaseAfterWork(); // The manager logs a loss.
+        }
+    }
+
+    /**
+     * Releases the locks like {@link #release}. The thread that completes the work does not wait for the store, because it may be an
+     * event loop.
+     *
+     * @return the result after the release, in the context of the thread that has completed it; fails if a lock was lost
+     */
+    <T> CompletableFuture<T> releaseBefore(CompletableFuture<T> result) {
+        if (isWorkDone() && result.isDone() && !CacheWrites.needCurrentThread()) {
+            return result.thenCombine(
+                    CompletableFuture.runAsync(this::releaseNow, Runnable::run), (value, released) -> value);
+        }
+        CompletableFuture<Void> release = releaseAfterWork();
+        CompletableFuture<Void> inContext = result.handle((value, failure) -> ThreadContext.capture())
+                .thenCompose(context -> release.whenCompleteAsync(
+                        (released, lost) -> {}, stages -> LockThreads.STAGES.execute(context.wrap(stages))));
+        return result.thenCombine(inContext, (value, released) -> value);
+    }
+
+    /**
+     * Sends the releases without blocking, so that {@link #release} finds their answers. Sends none after a failure, which may change
+     * the minimum hold first, or while a cache is being written.
+     */
+    public Stream<CompletableFuture<?>> sendReleases() {
+        return isWorkDone() && !attempts.hasFailed() && !CacheWrites.arePending()
+                ? leases.values().stream().map(Lease::releaseAsync)
+                : Stream.empty();
+    }
+
+    private boolean isWorkDone() {
+        return work.stream().map(Work::end).allMatch(CompletableFuture::isDone);
+    }
+
+    private CompletableFuture<Void> releaseAfterWork() {
+        return endOf(work.stream().map(Work::end)).thenRunAsync(this::releaseNow, LockThreads.RELEASES);
+    }
+
+    private void releaseNow() {
+        CacheWrites.await();
+        leases.forEach((name, lease) -> attempts.beforeRelease(manager, lease, settingsOf(name), acquiredNanos));
+        try {
+            release.run();
+        } catch (LeaseLostException lost) {
+            attempts.failed(lost);
+            throw lost;
+        }
+    }
+
+    /** Completes normally when all work has ended in any way. */
+    public static CompletableFuture<Void> endOf(Stream<CompletableFuture<?>> work) {
+        return CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new))
+                .exceptionally(failure -> null);
+    }
+}

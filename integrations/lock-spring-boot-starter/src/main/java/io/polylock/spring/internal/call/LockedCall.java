@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.call;
+
+import io.micrometer.observation.ObservationRegistry;
+import io.polylock.DistributedLock;
+import io.polylock.LockManager;
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.method.LockSettings;
+import io.polylock.spring.internal.method.LockedMethod;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+
+/** One call of a {@link Locked} method, and the locks that it needs. */
+public record LockedCall(
+        MethodInvocation invocation,
+        LockedMethod method,
+        SortedMap<String, LockSettings> locks,
+        Attempts attempts,
+        LockManager manager,
+        ObservationRegistry observationRegistry,
+        StaleData staleData,
+        CallFence fence) {
+
+    private static final String INNER_ADVICE = LockedCall.class.getName();
+
+    public Set<String> names() {
+        return locks.keySet();
+    }
+
+    LockSettings settingsOf(String name) {
+        return Objects.requireNonNull(locks.get(name));
+    }
+
+    DistributedLock configure(DistributedLock lock) {
+        return settingsOf(lock.name()).applyTo(lock);
+    }
+
+    /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */
+    public void reportStaleData(String cause, String remedy) {
+        staleData.report(
+                method, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
+    }
+
+    /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */
+    public void reportEarlyRelease(String cause, String remedy) {
+        staleData.report(method, earlyRelease(cause, remedy));
+    }
+
+    public void warnOfEarlyRelease(String cause, String remedy) {
+        staleData.warn(method, earlyRelease(cause, remedy));
+    }
+
+    public void warnOfMissingFence(String cause, String remedy) {
+        staleData.warn(method, "is not covered by polylock.fence, because " + cause + ": " + remedy);
+    }
+
+    private static String earlyRelease(String cause, String remedy) {
+        return "may release its lock before its work has ended, because " + cause + ": " + remedy;
+    }
+
+    /** Sets the advice that runs directly around the method, inside its transaction. */
+    public void aroundMethod(MethodInterceptor advice) {
+        ((ProxyMethodInvocation) invocation).setUserAttribute(INNER_ADVICE, advice);
+    }
+
+    /** Runs the advice of {@link #aroundMethod}. */
+    public static @Nullable Object invokeInnerAdvice(MethodInvocation invocation) throws Throwable {
+        return ((ProxyMethodInvocation) invocation).getUserAttribute(INNER_ADVICE) instanceof MethodInterceptor advice
+                ? advice.invoke(invocation)
+                : invocation.proceed();
+    }
+
+    /** Continues the call. Can be repeated, also on another thread, where aspects could not find their join point otherwise. */
+    public @Nullable Object proceed() throws Throwable {
+        return ExposeInvocationInterceptor.INSTANCE.invoke(((ProxyMethodInvocation) invocation).invocableClone());
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.call;
+
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.method.LockedMethod;
+import io.polylock.spring.internal.support.OneTimeWarnings;
+import io.polylock.spring.internal.support.PolylockProperties.Reaction;
+
+/** Tells the application that a {@link Locked} method may get stale data, or let the next holder get it. Thread-safe. */
+public final class StaleData {
+
+    private final Reaction reaction;
+    private final OneTimeWarnings warnings = new OneTimeWarnings();
+
+    public StaleData(Reaction reaction) {
+        this.reaction = reaction;
+    }
+
+    /** Warns or refuses the call. The problem is a sentence without its subject, and the same for all calls of the method. */
+    void report(LockedMethod method, String problem) {
+        if (reaction == Reaction.FAIL) {
+            throw new IllegalStateException("@Locked refuses the call of " + method + ". It " + problem);
+        }
+        warn(method, problem);
+    }
+
+    /** For a problem that shows too late for a refusal. */
+    void warn(LockedMethod method, String problem) {
+        warnings.warn("The @Locked method " + method + " " + problem);
+    }
+
+    /** For a limit that a correct method has too. */
+    public void inform(LockedMethod method, String limit) {
+        warnings.inform("The @Locked method " + method + " " + limit);
+    }
+}

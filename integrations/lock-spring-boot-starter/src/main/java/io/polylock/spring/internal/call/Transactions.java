@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.call;
+
+/** The transaction of the current thread, and the data that it has read. An interface, because an application may lack spring-tx. */
+public interface Transactions {
+
+    /** For applications without transactions. */
+    Transactions NONE = call -> Caller.NONE;
+
+    /** The transactions that are open when one call begins. */
+    interface Caller {
+
+        Caller NONE = locks -> false;
+
+        /** Runs inside the transaction of the method. Reports a transaction of the caller that will outlast the locks. */
+        default void beforeMethod() {}
+
+        /** Runs inside the transaction of the method. Reports changes that no transaction will write under the locks. */
+        default void afterMethod() {}
+
+        /**
+         * Lets a transaction release the locks when it has ended. Returns false if the method cannot have written in one.
+         *
+         * @throws io.polylock.LeaseLostException if a transaction keeps them, but cannot roll back for their loss any more
+         */
+        boolean keep(HeldLocks locks);
+    }
+
+    Caller callerOf(LockedCall call);
+
+    /** Returns true if the method suspends a transaction of its caller, whose data {@link #checkData} then leaves out. */
+    default boolean isSuspendedBy(LockedCall call) {
+        return false;
+    }
+
+    /** Reports data of the thread that cannot be made current, before the call waits for a lock. */
+    default void checkData(LockedCall call) {}
+
+    /** Makes data current that the thread has read before the call had its lock. */
+    default void refreshData(LockedCall call) {}
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.fence;
+
+import io.polylock.spring.internal.transaction.OpenTransaction;
+import io.polylock.spring.internal.transaction.TransactionEvents;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+
+/** Lets the transactions of one manager claim the rows of the locks that their thread holds. Runs after {@link TransactionEvents}. */
+record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
+        implements TransactionExecutionListener {
+
+    @Override
+    public void beforeBegin(TransactionExecution transaction) {
+        try {
+            FencedCall.beforeBegin();
+        } catch (RuntimeException | Error refusal) {
+            OpenTransaction.of(transaction).ifPresent(open -> open.end(TransactionSynchronization.STATUS_ROLLED_BACK));
+            throw refusal;
+        }
+        OpenTransaction.of(transaction).ifPresent(open -> {
+            if (!open.isReadOnly()) {
+                database.prepare(); // The transaction holds no connection yet.
+            }
+            open.setClaims(new FencedTransaction(database, open));
+        });
+    }
+
+    @Override
+    public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+        try {
+            fenced(transaction).ifPresent(FencedTransaction::begin); // empty after a failure
+        } catch (RuntimeException | Error refusal) {
+            abort((DefaultTransactionStatus) transaction, refusal);
+            throw refusal;
+        }
+    }
+
+    /**
+     * After an exception of a listener, Spring resumes the suspended transaction but does not end the new one. A rollback would resume it
+     * too, so it gets a copy of the status that has suspended nothing.
+     */
+    private void abort(DefaultTransactionStatus status, Throwable refusal) {
+        try {
+            manager.rollback(new DefaultTransactionStatus(
+                    status.getTransactionName(),
+                    status.getTransaction(),
+                    /* newTransaction= */ true,
+                    status.isNewSynchronization(),
+                    status.isNested(),
+                    status.isReadOnly(),
+                    status.isDebug(),
+                    /* suspendedResources= */ null));
+        } catch (RuntimeException e) {
+            refusal.addSuppressed(e);
+        }
+        OpenTransaction.of(status).ifPresent(open -> open.end(TransactionSynchronization.STATUS_ROLLED_BACK));
+    }
+
+    @Override
+    public void beforeCommit(TransactionExecution transaction) {
+        fenced(transaction).ifPresent(fenced -> {
+            try {
+                fenced.requireClaims();
+            } finally {
+                fenced.completed();
+            }
+        });
+    }
+
+    @Override
+    public void beforeRollback(TransactionExecution transaction) {
+        fenced(transaction).ifPresent(FencedTransaction::completed);
+    }
+
+    private static Optional<FencedTransaction> fenced(TransactionExecution transaction) {
+        return OpenTransaction.of(transaction).flatMap(FencedTransaction::of);
+    }
+}

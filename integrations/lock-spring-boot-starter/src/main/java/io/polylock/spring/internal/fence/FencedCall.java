@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.fence;
+
+import io.polylock.Lease;
+import io.polylock.spring.internal.call.HeldLocks;
+import io.polylock.spring.internal.call.LockWait;
+import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.hibernate.HibernateSession;
+import io.polylock.spring.internal.support.ThreadContext;
+import io.polylock.spring.internal.transaction.EntityManagers;
+import io.polylock.spring.internal.transaction.OpenTransaction;
+import io.polylock.spring.internal.transaction.SpringTransactions;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.stream.Stream;
+
+/** A running blocking call with an exclusive lease. Says what the fence does not cover of it. */
+final class FencedCall {
+
+    /** The innermost first. */
+    private static final ThreadLocal<Deque<FencedCall>> OF_THREAD = ThreadLocal.withInitial(ArrayDeque::new);
+
+    private static final String REMEDY =
+            "if it changes an SQL database, put @Transactional on it, with a JDBC or JPA transaction manager that is a bean";
+
+    private final LockedCall call;
+    private final List<HeldLocks> locks;
+    private final LockWait wait;
+    private final Set<FencedTransaction> joined = Collections.newSetFromMap(new WeakHashMap<>());
+    private boolean ranOutsideTransaction;
+    private boolean hasReadWithoutRows;
+    private boolean hasClaimed;
+
+    private FencedCall(LockedCall call, List<HeldLocks> locks, LockWait wait) {
+        this.call = call;
+        this.locks = locks;
+        this.wait = wait;
+    }
+
+    static ThreadContext.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {
+        FencedCall fenced = new FencedCall(call, locks, wait);
+        OF_THREAD.get().push(fenced);
+        return () -> OF_THREAD.get().pop().end();
+    }
+
+    /** Returns the exclusive leases of the running calls, and of earlier calls whose transaction is running its callbacks. */
+    static List<Lease> leasesOfThread() {
+        Stream<HeldLocks> ofCalls = OF_THREAD.get().stream().flatMap(each -> each.locks.stream());
+        return exclusiveLeases(Stream.concat(ofCalls, OpenTransaction.locksOfCallbacks()));
+    }
+
+    private static List<Lease> exclusiveLeases(Stream<HeldLocks> locks) {
+        return locks.distinct()
+                .flatMap(several -> several.leases().stream())
+                .filter(Lease::isExclusive)
+                .toList();
+    }
+
+    private static Optional<FencedCall> innermost() {
+        return Optional.ofNullable(OF_THREAD.get().peek());
+    }
+
+    static Duration remainingWait() {
+        return innermost().map(fenced -> fenced.wait.remaining()).orElse(Duration.ZERO);
+    }
+
+    static void warn(String cause, String remedy) {
+        innermost().ifPresent(fenced -> fenced.call.warnOfMissingFence(cause, remedy));
+    }
+
+    static void beforeMethod(LockedCall call) {
+        innermost()
+                .filter(fenced -> fenced.call.equals(call))
+                .ifPresentOrElse(
+                        FencedCall::joinTransactions,
+                        () -> call.warnOfMissingFence(
+                                "other advice runs it on another thread", "put that advice on its caller"));
+    }
+
+    private void joinTransactions() {
+        List<FencedTransaction> writable = FencedTransaction.writable();
+        join(writable);
+        ranOutsideTransaction = writable.isEmpty();
+        hasReadWithoutRows |= !writable.isEmpty() && writable.stream().allMatch(FencedTransaction::isReadOnly);
+        if (SpringTransactions.jdbcConnections()
+                .filter(FencedTransaction::lacksAutoCommit)
+                .anyMatch(connection -> writable.stream().noneMatch(each -> each.uses(connection)))) {
+            call.warnOfMissingFence(
+                    "it can write in a transaction that has finished, or whose begin the starter has not seen",
+                    "use REQUIRES_NEW if a transactional event listener calls it, and declare each transaction manager as a bean");
+            ranOutsideTransaction = false;
+        }
+    }
+
+    /**
+     * Lets the transactions of the caller claim before the method begins a transaction or sets a savepoint. The outer transaction must hold
+     * a row that two of them need, because it ends later. A rollback to the savepoint would undo a later claim.
+     */
+    static void beforeBegin() {
+        innermost().ifPresent(fenced -> fenced.join(FencedTransaction.writable()));
+    }
+
+    private void join(List<FencedTransaction> transactions) {
+        for (FencedTransaction transaction : transactions) {
+            if (!joined.contains(transaction)) {
+                transaction.join(call, exclusiveLeases(locks.stream()));
+                joined.add(transaction);
+            }
+        }
+    }
+
+    /** Records a read-only transaction, after which another holder can commit before the call claims its rows. */
+    static void readWithoutRows() {
+        OF_THREAD.get().forEach(fenced -> fenced.hasReadWithoutRows = true);
+    }
+
+    static void beforeClaim() {
+        for (FencedCall fenced : OF_THREAD.get()) {
+            fenced.hasClaimed = true;
+            if (fenced.hasReadWithoutRows) {
+                fenced.call.warnOfMissingFence(
+                        "it reads in one transaction and writes in another", "read and write in the same transaction");
+            }
+        }
+    }
+
+    /** The last holder may have committed while the claim waited, after the starter had compared the entities of open-in-view. */
+    static void afterClaim(OpenTransaction transaction) {
+        if (SpringTransactions.HAS_JPA) {
+            innermost().ifPresent(fenced -> EntityManagers.sessionAmong(transaction.ownResources())
+                    .ifPresent(fenced::refreshOnce));
+        }
+    }
+
+    private void refreshOnce(HibernateSession session) {
+        if (!locks.stream().allMatch(HeldLocks::hasRefreshedEntities)) {
+            locks.forEach(HeldLocks::markEntitiesRefreshed);
+            session.refreshInTransaction(call);
+        }
+    }
+
+    private void end() {
+        if (ranOutsideTransaction && hasClaimed) {
+            call.staleData().inform(call.method(), "is fenced only within each transaction that it begins: " + REMEDY);
+        } else if (ranOutsideTransaction) {
+            call.warnOfMissingFence("it ran without a JDBC or JPA transaction that can write", REMEDY);
+        }
+    }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.hibernate;
+
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.method.LockedMethods;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.hibernate.StaleStateException;
+import org.hibernate.boot.Metadata;
+import org.hibernate.boot.spi.BootstrapContext;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.CollectionEntry;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.event.service.spi.EventListenerRegistry;
+import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.FlushEvent;
+import org.hibernate.event.spi.FlushEventListener;
+import org.hibernate.event.spi.InitializeCollectionEvent;
+import org.hibernate.event.spi.InitializeCollectionEventListener;
+import org.hibernate.event.spi.PostInsertEvent;
+import org.hibernate.event.spi.PostInsertEventListener;
+import org.hibernate.event.spi.PostLoadEvent;
+import org.hibernate.event.spi.PostLoadEventListener;
+import org.hibernate.event.spi.PostUpdateEvent;
+import org.hibernate.event.spi.PostUpdateEventListener;
+import org.hibernate.event.spi.PreUpdateEvent;
+import org.hibernate.event.spi.PreUpdateEventListener;
+import org.hibernate.integrator.spi.Integrator;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.service.spi.SessionFactoryServiceRegistry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notes how Hibernate has loaded and written entities. A row can differ from its entity without another writer, and a session does not
+ * keep the reason. Each note ends with the object of the session that is its key. An application without {@link Locked} gets no notes.
+ * Thread-safe.
+ */
+final class EntityHistory
+        implements PostLoadEventListener,
+                InitializeCollectionEventListener,
+                PostInsertEventListener,
+                PostUpdateEventListener,
+                PreUpdateEventListener,
+                FlushEventListener {
+
+    private enum Source {
+        ID,
+        NATIVE_QUERY,
+        OTHER
+    }
+
+    private static final int SEARCHED_FRAMES = 30;
+
+    // The classes of all keys compare by identity. Hibernate has one PostLoadEvent for each query.
+    private static final Map<PostLoadEvent, Source> SOURCES = weakMap();
+    private static final Map<CollectionEntry, Set<String>> FILTERS_OF_WHOLE_COLLECTIONS = weakMap();
+    private static final Set<EntityEntry> NATIVE_RESULTS = Collections.newSetFromMap(weakMap());
+    private static final Set<Object[]> WRITTEN_STATES = Collections.newSetFromMap(weakMap());
+    private static final Set<SessionImplementor> FLUSHED_SESSIONS = Collections.newSetFromMap(weakMap());
+    private static final Map<Object[], String> REFUSED_UPDATES = weakMap();
+
+    /** Hibernate finds this class as a service. */
+    public static final class Registration implements Integrator {
+        @Override
+        public void integrate(Metadata metadata, BootstrapContext context, SessionFactoryImplementor factory) {
+            EventListenerRegistry listeners = factory.getEventEngine().getListenerRegistry();
+            EntityHistory history = new EntityHistory();
+            listeners.appendListeners(EventType.POST_LOAD, history);
+            listeners.appendListeners(EventType.INIT_COLLECTION, history);
+            listeners.appendListeners(EventType.POST_INSERT, history);
+            listeners.appendListeners(EventType.POST_UPDATE, history);
+            listeners.appendListeners(EventType.PRE_UPDATE, history);
+            listeners.appendListeners(EventType.FLUSH, history);
+        }
+
+        @Override
+        public void disintegrate(SessionFactoryImplementor factory, SessionFactoryServiceRegistry services) {
+            // Hibernate 6 has no default.
+        }
+    }
+
+    private static <K, V> Map<K, V> weakMap() {
+        return Collections.synchronizedMap(new WeakHashMap<>());
+    }
+
+    static boolean isNativeResult(EntityEntry entry) {
+        return NATIVE_RESULTS.contains(entry);
+    }
+
+    static boolean isWritten(EntityEntry entry) {
+        return WRITTEN_STATES.contains(entry.getLoadedState());
+    }
+
+    /** Returns true if the collection was loaded with exactly these filters, and not by a query, which may select some elements. */
+    static boolean isWhole(CollectionEntry entry, Set<String> filters) {
+        return filters.equals(FILTERS_OF_WHOLE_COLLECTIONS.get(entry));
+    }
+
+    /** Makes an update of the entity fail until it is loaded again. */
+    static void refuseUpdate(EntityEntry entry, String message) {
+        if (entry.getLoadedState() != null) {
+            REFUSED_UPDATES.put(entry.getLoadedState(), message);
+        }
+    }
+
+    static boolean pollFlush(SessionImplementor session) {
+        return FLUSHED_SESSIONS.remove(session);
+    }
+
+    @Override
+    public void onFlush(FlushEvent event) {
+        if (LockedMethods.exist()) {
+            FLUSHED_SESSIONS.add(event.getSession());
+        }
+    }
+
+    @Override
+    public void onPostLoad(PostLoadEvent event) {
+        if (!LockedMethods.exist()) {
+            return;
+        }
+        Source source = SOURCES.get(event);
+        if (source == null) {
+            source = sourceOfRunningLoad();
+            SOURCES.put(event, source);
+        }
+        if (source == Source.NATIVE_QUERY) {
+            NATIVE_RESULTS.add(
+                    event.getSession().getPersistenceContextInternal().getEntry(event.getEntity()));
+        } else if (source == Source.ID && event.getPersister().hasCollections()) {
+            for (Object value : event.getPersister().getValues(event.getEntity())) {
+                if (value instanceof PersistentCollection<?> collection && collection.wasInitialized()) {
+                    noteWhole(collection, event.getSession());
+                }
+            }
+        }
+    }
+
+    /** Only the stack shows what loads an entity. */
+    private static Source sourceOfRunningLoad() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(SEARCHED_FRAMES)
+                        .flatMap(frame -> sourceOf(frame.getClassName()).stream())
+                        .findFirst())
+                .orElse(Source.OTHER);
+    }
+
+    private static Optional<Source> sourceOf(String className) {
+        if (className.startsWith("org.hibernate.loader.ast.")) {
+            return Optional.of(Source.ID);
+        }
+        if (className.startsWith("org.hibernate.query.sql.") || className.startsWith("org.hibernate.procedure.")) {
+            return Optional.of(Source.NATIVE_QUERY);
+        }
+        return className.startsWith("org.hibernate.query.") ? Optional.of(Source.OTHER) : Optional.empty();
+    }
+
+    @Override
+    public void onInitializeCollection(InitializeCollectionEvent event) {
+        if (LockedMethods.exist()) {
+            noteWhole(event.getCollection(), event.getSession());
+        }
+    }
+
+    private static void noteWhole(PersistentCollection<?> collection, SessionImplementor session) {
+        FILTERS_OF_WHOLE_COLLECTIONS.put(
+                session.getPersistenceContextInternal().getCollectionEntry(collection),
+                Set.copyOf(session.getLoadQueryInfluencers().getEnabledFilterNames()));
+    }
+
+    @Override
+    public void onPostInsert(PostInsertEvent event) {
+        noteWritten(event.getState());
+    }
+
+    @Override
+    public void onPostUpdate(PostUpdateEvent event) {
+        noteWritten(event.getState());
+    }
+
+    /** The array becomes the loaded state of the entity. */
+    private static void noteWritten(Object @Nullable [] state) {
+        if (state != null && LockedMethods.exist()) {
+            WRITTEN_STATES.add(state);
+        }
+    }
+
+    @Override
+    public boolean requiresPostCommitHandling(EntityPersister persister) {
+        return false;
+    }
+
+    @Override
+    public boolean onPreUpdate(PreUpdateEvent event) {
+        String refusal = REFUSED_UPDATES.get(event.getOldState());
+        if (refusal != null) {
+            throw new StaleStateException(refusal);
+        }
+        return false;
+    }
+}

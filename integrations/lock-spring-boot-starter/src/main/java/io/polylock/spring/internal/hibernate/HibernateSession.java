@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.hibernate;
+
+import io.polylock.spring.internal.call.LockedCall;
+import jakarta.persistence.EntityManager;
+import jakarta.transaction.Synchronization;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.hibernate.FlushMode;
+import org.hibernate.engine.spi.SessionImplementor;
+import org.hibernate.engine.spi.Status;
+import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
+import org.hibernate.resource.transaction.spi.TransactionCoordinator;
+
+/** The entities of one Hibernate session. Uses Hibernate's SPI, because JPA cannot list them. */
+public record HibernateSession(SessionImplementor session) {
+
+    /** A constant, so that its use needs no Hibernate. */
+    public static final String REMEDY =
+            "set spring.jpa.open-in-view=false, or load the entities only within the locked method";
+
+    public static Optional<HibernateSession> of(EntityManager entityManager) {
+        return entityManager.getDelegate() instanceof SessionImplementor session
+                ? Optional.of(new HibernateSession(session))
+                : Optional.empty();
+    }
+
+    public boolean hasEntities() {
+        return session.getPersistenceContextInternal().getNumberOfManagedEntities() > 0;
+    }
+
+    public Optional<Connection> connection() {
+        LogicalConnectionImplementor logical = session.getJdbcCoordinator().getLogicalConnection();
+        return logical.isPhysicallyConnected() ? Optional.of(logical.getPhysicalConnection()) : Optional.empty();
+    }
+
+    public boolean lacksAutoCommit() {
+        try {
+            return connection().isPresent() && !connection().get().getAutoCommit();
+        } catch (SQLException e) {
+            return false; // The method cannot write on this connection either.
+        }
+    }
+
+    /** Counts the entities that the next flush would insert, update or delete. */
+    public long pendingChanges() {
+        return session.isClosed()
+                ? 0
+                : Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
+                        .filter(each -> each.getValue().getStatus() != Status.READ_ONLY)
+                        .filter(each -> !each.getValue().isExistsInDatabase()
+                                || new LoadedEntity(session, each.getKey(), each.getValue()).hasPendingChange())
+                        .count();
+    }
+
+    public boolean flushesAtCommit() {
+        return session.getHibernateFlushMode() != FlushMode.MANUAL;
+    }
+
+    /** Returns true if the session has flushed since the last call. */
+    public boolean pollFlush() {
+        return EntityHistory.pollFlush(session);
+    }
+
+    /** With JTA, other participants may still change entities during the commit. */
+    public void skipFlushAtCommit() {
+        TransactionCoordinator transaction = session.getTransactionCoordinator();
+        if (transaction.getTransactionCoordinatorBuilder().isJta() || !transaction.isTransactionActive()) {
+            return;
+        }
+        FlushMode before = session.getHibernateFlushMode();
+        session.setHibernateFlushMode(FlushMode.MANUAL);
+        transaction.getLocalSynchronizations().registerSynchronization(new Synchronization() {
+            @Override
+            public void beforeCompletion() {
+                // A rollback does not call this method.
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+                session.setHibernateFlushMode(before);
+            }
+        });
+    }
+
+    public void refreshInTransaction(LockedCall call) {
+        new EntityRefresh(session, call).run();
+    }
+
+    public void refresh(LockedCall call) {
+        new EntityRefresh(session, call).runOutsideTransaction();
+    }
+}

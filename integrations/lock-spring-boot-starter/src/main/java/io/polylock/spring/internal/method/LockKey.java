@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.method;
+
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.support.OneTimeWarnings;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
+import org.springframework.core.DefaultParameterNameDiscoverer;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.expression.EvaluationException;
+import org.springframework.expression.spel.ExpressionState;
+import org.springframework.expression.spel.SpelNode;
+import org.springframework.expression.spel.ast.Assign;
+import org.springframework.expression.spel.ast.VariableReference;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
+import org.springframework.util.ObjectUtils;
+
+/** The expression in {@link Locked#key()}. */
+public final class LockKey {
+
+    private static final SpelExpressionParser PARSER = new SpelExpressionParser();
+    private static final ParameterNameDiscoverer PARAMETER_NAMES = new DefaultParameterNameDiscoverer();
+
+    private final LockedDeclaration declaration;
+    private final Map<String, Integer> positions = new HashMap<>();
+    private final int parameterCount;
+    private final KeyText text;
+    private final SpelExpression expression;
+    private final BeanFactoryResolver beans;
+
+    /** What {@code #root} is in an expression, with the names that {@code @Cacheable} uses. */
+    public record Root(@Nullable Object target, Class<?> targetClass, Method method, String methodName, List<?> args) {}
+
+    /**
+     * Parses the expression.
+     *
+     * @throws org.springframework.expression.ParseException if it is not valid
+     * @throws IllegalArgumentException if it has a variable that is no parameter
+     */
+    LockKey(LockedDeclaration declaration, String expression, ConfigurableBeanFactory beans) {
+        this.declaration = declaration;
+        this.expression = PARSER.parseRaw(expression);
+        this.beans = new BeanFactoryResolver(beans);
+        this.text =
+                new KeyText(toString(), new DefaultResourceLoader(beans.getBeanClassLoader()), new OneTimeWarnings());
+        Method method = declaration.method();
+        this.parameterCount = method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
+        // An implementation may rename the parameters of its interface. Its own names have priority.
+        addParameters(declaration.annotatedMethod());
+        addParameters(method);
+        checkVariables(this.expression.getAST(), new HashSet<>(Set.of("root", "this")));
+    }
+
+    private void addParameters(Method method) {
+        var names = PARAMETER_NAMES.getParameterNames(method);
+        for (int i = 0; i < parameterCount; i++) {
+            positions.put("a" + i, i);
+            positions.put("p" + i, i);
+            if (names != null && i < names.length && names[i] != null) {
+                positions.put(names[i], i);
+            }
+        }
+    }
+
+    /** SpEL would take an unknown variable for null. */
+    private void checkVariables(SpelNode node, Set<String> defined) {
+        if (node instanceof Assign) {
+            defined.add(node.getChild(0).toStringAST().substring(1));
+        } else if (node instanceof VariableReference) {
+            String name = node.toStringAST().substring(1);
+            if (!positions.containsKey(name) && !defined.contains(name)) {
+                throw new IllegalArgumentException(
+                        "#" + name
+                                + " in the key is no parameter; a class that was compiled without -parameters has only #p0, #p1 and so on");
+            }
+        }
+        for (int i = 0; i < node.getChildCount(); i++) {
+            checkVariables(node.getChild(i), defined);
+        }
+    }
+
+    /** Returns the keys for a call: one, or those in a collection or an array. */
+    List<String> valuesFor(MethodInvocation call) {
+        Method method = declaration.method();
+        List<?> arguments = Arrays.asList(call.getArguments()).subList(0, parameterCount);
+        StandardEvaluationContext context = new StandardEvaluationContext(
+                new Root(call.getThis(), declaration.targetClass(), method, method.getName(), arguments));
+        positions.forEach((name, position) -> context.setVariable(name, arguments.get(position)));
+
+        context.addMethodResolver(text);
+        context.setBeanResolver(beans);
+        Object value;
+        try {
+            value = expression.getValue(context);
+        } catch (EvaluationException e) {
+            throw new IllegalArgumentException(this + " cannot be evaluated: " + e.getMessage(), e);
+        }
+        Collection<?> values = elementsOf(value);
+        if (values.isEmpty()) {
+            throw new IllegalArgumentException(this
+                    + " is an empty list, so no lock would protect the call: do not call the method without elements");
+        }
+        List<String> keys = values.stream().map(text::of).toList();
+        if (keys.stream().anyMatch(key -> key.contains("null"))
+                && new NullParts(new ExpressionState(context)).existIn(expression.getAST())) {
+            throw new IllegalArgumentException(this
+                    + " has a part that is null: pass a value, or write (#part ?: 'null') if the part is optional");
+        }
+        return keys;
+    }
+
+    static Collection<?> elementsOf(@Nullable Object value) {
+        if (ObjectUtils.isArray(value) && !(value instanceof byte[])) {
+            return Arrays.asList(ObjectUtils.toObjectArray(value));
+        }
+        return value instanceof Collection<?> several ? several : Collections.singleton(value);
+    }
+
+    @Override
+    public String toString() {
+        return "the key \"" + expression.getExpressionString() + "\" of @Locked on " + declaration;
+    }
+}

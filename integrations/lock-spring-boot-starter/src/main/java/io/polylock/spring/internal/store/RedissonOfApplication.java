@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.store;
+
+import io.polylock.redisson.RedissonLockBackend;
+import io.polylock.spi.LockBackend;
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.support.PolylockProperties;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.apache.commons.logging.LogFactory;
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.BaseMasterSlaveServersConfig;
+import org.redisson.config.Config;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+
+/** Opens the backend on a small client with the settings of the application's, whose blocking commands can use up its pool. */
+public final class RedissonOfApplication {
+
+    private RedissonOfApplication() {}
+
+    public static LockBackend open(
+            RedissonClient application, LockConnections connections, PolylockProperties properties) {
+        properties.requireNoKeyPrefix("lock-redisson");
+        RedissonLockBackend.of(application).close(); // refuses a wrapper and an old version
+        RedissonClient client = properties.sharePool()
+                ? application
+                : create(
+                        settings((Redisson) application, connections.poolSize(LockConnections.REDIS_POOL_SIZE)),
+                        connections);
+        return RedissonLockBackend.of(client).withRetention(properties.retention());
+    }
+
+    /** The threads are daemons, because a job may shut down its own client and end without closing the context. */
+    private static RedissonClient create(Config config, LockConnections connections) {
+        CustomizableThreadFactory daemons = new CustomizableThreadFactory("polylock-redisson-");
+        daemons.setDaemon(true);
+        ExecutorService threads = Executors.newCachedThreadPool(daemons);
+        Redisson client = (Redisson) Redisson.create(config.setExecutor(threads).setNettyExecutor(threads));
+        try {
+            // Redisson has no setting for the thread of its timer, which a lazy client has not started yet.
+            if (new DirectFieldAccessor(client.getServiceManager().getTimer()).getPropertyValue("workerThread")
+                    instanceof Thread timer) {
+                timer.setDaemon(true);
+            }
+        } catch (RuntimeException e) {
+            LogFactory.getLog(Locked.class)
+                    .debug("The timer of Redisson keeps the JVM alive until the context closes", e);
+        }
+        connections.own(client, RedissonClient::shutdown);
+        connections.own(threads, ExecutorService::shutdown);
+        return client;
+    }
+
+    /** {@code getConfig()} returns the object of the application, which may have changed it for another client. */
+    private static Config settings(Redisson application, int poolSize) {
+        Config config = new Config(application.getServiceManager().getCfg())
+                .setLazyInitialization(true)
+                .setNettyThreads(2)
+                .setConnectionListener(null);
+        if (config.isSingleConfig()) {
+            config.useSingleServer().setConnectionPoolSize(poolSize).setConnectionMinimumIdleSize(1);
+        } else {
+            BaseMasterSlaveServersConfig<?> servers = servers(config);
+            servers.setMasterConnectionPoolSize(poolSize);
+            servers.setMasterConnectionMinimumIdleSize(1);
+            servers.setSlaveConnectionMinimumIdleSize(1);
+        }
+        return config;
+    }
+
+    private static BaseMasterSlaveServersConfig<?> servers(Config config) {
+        if (config.isClusterConfig()) {
+            return config.useClusterServers();
+        }
+        if (config.isSentinelConfig()) {
+            return config.useSentinelServers();
+        }
+        try {
+            return config.useReplicatedServers();
+        } catch (IllegalStateException otherTopology) {
+            return config.useMasterSlaveServers();
+        }
+    }
+}

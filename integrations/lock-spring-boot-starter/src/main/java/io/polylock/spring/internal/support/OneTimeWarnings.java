@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.support;
+
+import io.polylock.spring.Locked;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.commons.logging.LogFactory;
+
+/** Logs each warning once, because its cause repeats with every call. Thread-safe. */
+public final class OneTimeWarnings {
+
+    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+    public void warn(String message) {
+        if (logged.add(message)) {
+            LogFactory.getLog(Locked.class).warn(message);
+        }
+    }
+
+    public void inform(String message) {
+        if (logged.add(message)) {
+            LogFactory.getLog(Locked.class).info(message);
+        }
+    }
+}

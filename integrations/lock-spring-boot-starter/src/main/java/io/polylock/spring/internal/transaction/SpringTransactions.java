@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring.internal.transaction;
+
+import io.polylock.spring.Locked;
+import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.call.Transactions;
+import io.polylock.spring.internal.method.LockedMethods;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
+import org.mybatis.spring.SqlSessionHolder;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.support.ResourceHolderSupport;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
+
+/** The transaction, the connections and the caches that Spring has bound to the current thread. */
+public final class SpringTransactions implements Transactions {
+
+    public static final boolean HAS_JPA =
+            isPresent("jakarta.persistence.EntityManager", "org.springframework.orm.jpa.EntityManagerHolder");
+
+    private static final boolean HAS_JDBC = isPresent("org.springframework.jdbc.datasource.ConnectionHolder");
+    private static final boolean HAS_MYBATIS =
+            isPresent("org.apache.ibatis.session.SqlSession", "org.mybatis.spring.SqlSessionHolder");
+    private static final boolean HAS_MONGODB = isPresent("com.mongodb.client.ClientSession", MongoSnapshots.HOLDER);
+
+    public static final String RESTORES_AUTO_COMMIT = "mustRestoreAutoCommit";
+
+    private static final String LOCK_FIRST = "put all @Locked annotations on the method that begins the transaction";
+
+    private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+
+    private static boolean isPresent(String... classes) {
+        return Stream.of(classes)
+                .allMatch(name -> ClassUtils.isPresent(name, SpringTransactions.class.getClassLoader()));
+    }
+
+    /** Returns what Spring has bound to this thread. */
+    static <T> Stream<T> resources(Class<T> type) {
+        return TransactionSynchronizationManager.getResourceMap().values().stream()
+                .filter(type::isInstance)
+                .map(type::cast);
+    }
+
+    /** Returns the resources of this thread that end with a transaction, or with a scope such as {@code SUPPORTS}. */
+    static Set<Object> synchronizedResources() {
+        Set<Object> found = boundResources();
+        found.removeIf(each -> !(each instanceof ResourceHolderSupport));
+        return found;
+    }
+
+    /** Includes objects of other types, which do not tell whether they belong to a transaction. */
+    static Set<Object> boundResources() {
+        Set<Object> found = Collections.newSetFromMap(new IdentityHashMap<>(4));
+        found.addAll(TransactionSynchronizationManager.getResourceMap().values());
+        found.removeIf(each -> each instanceof ResourceHolderSupport holder && !holder.isSynchronizedWithTransaction());
+        return found;
+    }
+
+    /** A transaction whose completion is over has no scope any more, so its resources count as outer ones. */
+    static TransactionScope scope() {
+        return new TransactionScope(
+                scopeKind(),
+                synchronizedResources(),
+                TransactionSynchronizationManager.isSynchronizationActive()
+                        ? TransactionSynchronizationManager.getSynchronizations()
+                        : List.of());
+    }
+
+    static TransactionScope.Kind scopeKind() {
+        return TransactionSynchronizationManager.isSynchronizationActive()
+                        && TransactionSynchronizationManager.isActualTransactionActive()
+                ? TransactionScope.Kind.TRANSACTION
+                : TransactionScope.Kind.WITHOUT_TRANSACTION;
+    }
+
+    /**
+     * Commits what callbacks have written on the connection of a finished transaction, if Spring is about to do that by turning auto-commit
+     * on again. No callback follows that step, and only the transaction object of Spring knows whether it will come.
+     */
+    static void commitLateWrites(Object transaction, Set<Object> resources) {
+        if (!HAS_JDBC) {
+            return;
+        }
+        for (Connection connection : Jdbc.connections(resources.stream()).toList()) {
+            try {
+                DirectFieldAccessor fields = new DirectFieldAccessor(transaction);
+                if (fields.isReadableProperty(RESTORES_AUTO_COMMIT)
+                        && Objects.equals(fields.getPropertyValue(RESTORES_AUTO_COMMIT), true)) {
+                    connection.commit();
+                }
+            } catch (SQLException e) {
+                LogFactory.getLog(Locked.class).warn("The writes after the end of a transaction were not committed", e);
+            }
+        }
+    }
+
+    @Override
+    public Caller callerOf(LockedCall call) {
+        return new CallerTransactions(call);
+    }
+
+    @Override
+    public void checkData(LockedCall call) {
+        if (!isInTransaction()) {
+            checkOutsideTransaction(call);
+        } else if (!isSuspendedBy(call) || OpenTransaction.writable().size() > 1) {
+            checkInTransactionOfCaller(call);
+        }
+    }
+
+    private static boolean isInTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                || OpenTransaction.writable().stream().anyMatch(OpenTransaction::isReported);
+    }
+
+    @Override
+    public boolean isSuspendedBy(LockedCall call) {
+        return hasPropagation(call, Propagation.REQUIRES_NEW, Propagation.NOT_SUPPORTED);
+    }
+
+    private void checkInTransactionOfCaller(LockedCall call) {
+        if (Stream.concat(jdbcConnections(), jpaConnections())
+                .distinct()
+                .filter(connection -> !call.fence().checksSnapshot(call, connection))
+                .anyMatch(Snapshots::isKeptBy)) {
+            call.reportStaleData(
+                    "the transaction of its caller began before the lock, and keeps the snapshot of its first query",
+                    LOCK_FIRST
+                            + ", give the transaction the isolation level READ_COMMITTED, or set polylock.fence=true, which refuses a stale"
+                            + " snapshot in a transaction that writes to PostgreSQL, MySQL or MariaDB under exclusive locks");
+        }
+        if (HAS_MONGODB && MongoSnapshots.areKeptByThread()) {
+            call.reportStaleData(
+                    "the MongoDB transaction of its caller keeps the snapshot of an operation from before the lock",
+                    LOCK_FIRST);
+        }
+        if (HAS_JPA && EntityManagers.mayHaveEntities()) {
+            call.reportStaleData(
+                    "it runs in the transaction of its caller, whose entities were loaded before the lock",
+                    LOCK_FIRST + ", and set spring.jpa.open-in-view=false if the request loads entities before it");
+        }
+    }
+
+    /** Without auto-commit, a query begins a transaction in the database that Spring does not know. */
+    private void checkOutsideTransaction(LockedCall call) {
+        boolean beginsTransaction =
+                hasPropagation(call, Propagation.REQUIRED, Propagation.REQUIRES_NEW, Propagation.NESTED);
+        if (jpaConnections().anyMatch(Snapshots::isKeptBy) && (!beginsTransaction || EntityManagers.outlastScope())) {
+            call.reportStaleData(
+                    "the entity manager has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                    "set spring.jpa.open-in-view=false, or turn on auto-commit in the pool");
+        }
+        if (!beginsTransaction && jdbcConnections().anyMatch(Snapshots::isKeptBy)) {
+            call.reportStaleData(
+                    "its caller has used a connection without auto-commit outside a transaction, which keeps its snapshot",
+                    "add @Transactional to the locked method, or turn on auto-commit in the pool");
+        }
+    }
+
+    private boolean hasPropagation(LockedCall call, Propagation... anyOf) {
+        TransactionDefinition transaction = attributes.getTransactionAttribute(
+                call.invocation().getMethod(), LockedMethods.targetTypeOf(call.invocation()));
+        return transaction != null
+                && Stream.of(anyOf).anyMatch(each -> each.value() == transaction.getPropagationBehavior());
+    }
+
+    public static Stream<Connection> jdbcConnections() {
+        return HAS_JDBC ? Jdbc.connections(resources(Object.class)) : Stream.empty();
+    }
+
+    public static Stream<Connection> jpaConnections() {
+        return HAS_JPA ? EntityManagers.connections() : Stream.empty();
+    }
+
+    @Override
+    public void refreshData(LockedCall call) {
+        if (HAS_MYBATIS) {
+            MyBatis.clearLocalCaches();
+        }
+        if (HAS_JPA && !isInTransaction()) {
+            EntityManagers.refresh(call);
+        }
+    }
+
+    /** A class of its own, because the application may lack spring-jdbc. */
+    private static final class Jdbc {
+
+        /** Leaves out the handles of JPA, which would open a connection. */
+        static Stream<Connection> connections(Stream<Object> resources) {
+            return resources
+                    .filter(ConnectionHolder.class::isInstance)
+                    .map(ConnectionHolder.class::cast)
+                    .filter(holder -> holder.getConnectionHandle() instanceof SimpleConnectionHandle)
+                    .map(ConnectionHolder::getConnection);
+        }
+    }
+
+    /** A class of its own, because the application may lack MyBatis. */
+    private static final class MyBatis {
+
+        /** MyBatis does the same before each of its updates. */
+        static void clearLocalCaches() {
+            resources(SqlSessionHolder.class)
+                    .forEach(holder -> holder.getSqlSession().clearCache());
+        }
+    }
+}
