@@ -11,4 +11,14 @@ module io.polylock.tck {
     exports io.polylock.tck.history;
 
     opens io.polylock.tck;
+    opens io.polylock.tck.internal.fixture to
+            org.junit.platform.commons;
+    opens io.polylock.tck.internal.rules.failure to
+            org.junit.platform.commons;
+    opens io.polylock.tck.internal.rules.feature to
+            org.junit.platform.commons;
+    opens io.polylock.tck.internal.rules.lease to
+            org.junit.platform.commons;
+    opens io.polylock.tck.internal.rules.manager to
+            org.junit.platform.commons;
 }

@@ -3,6 +3,7 @@ package io.polylock.tck;
 
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
+import io.polylock.tck.internal.harness.HarnessCapability;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.spi.BackendFeature;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -12,10 +11,6 @@ public final class FeatureAbsentException extends TestAbortedException {
     private static final long serialVersionUID = 1L;
 
     private final String feature;
-
-    FeatureAbsentException(Class<? extends BackendFeature> feature) {
-        this(feature.getSimpleName());
-    }
 
     FeatureAbsentException(String feature) {
         super("feature absent: " + feature);

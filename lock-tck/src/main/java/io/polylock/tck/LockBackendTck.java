@@ -5,6 +5,41 @@ import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
+import io.polylock.tck.internal.fixture.TckEnvironment;
+import io.polylock.tck.internal.harness.Harness;
+import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
+import io.polylock.tck.internal.rules.failure.ErrorRules;
+import io.polylock.tck.internal.rules.failure.StoreFaultRules;
+import io.polylock.tck.internal.rules.failure.UnknownOutcomeRules;
+import io.polylock.tck.internal.rules.feature.AsyncQuorumMemberRules;
+import io.polylock.tck.internal.rules.feature.AsyncRequestRules;
+import io.polylock.tck.internal.rules.feature.FeatureRules;
+import io.polylock.tck.internal.rules.feature.QuorumMemberRules;
+import io.polylock.tck.internal.rules.feature.ReadModeRules;
+import io.polylock.tck.internal.rules.feature.ReadWriteRules;
+import io.polylock.tck.internal.rules.feature.SignalRules;
+import io.polylock.tck.internal.rules.feature.SplitPhaseRules;
+import io.polylock.tck.internal.rules.lease.AcquireRules;
+import io.polylock.tck.internal.rules.lease.ExclusionRules;
+import io.polylock.tck.internal.rules.lease.ExpiryRules;
+import io.polylock.tck.internal.rules.lease.FencingRules;
+import io.polylock.tck.internal.rules.lease.InputRules;
+import io.polylock.tck.internal.rules.lease.LeaseSurvivalRules;
+import io.polylock.tck.internal.rules.lease.LossRules;
+import io.polylock.tck.internal.rules.lease.ProcessRules;
+import io.polylock.tck.internal.rules.lease.ReleaseRules;
+import io.polylock.tck.internal.rules.lease.RenewRules;
+import io.polylock.tck.internal.rules.lease.ValidityRules;
+import io.polylock.tck.internal.rules.manager.AsyncRules;
+import io.polylock.tck.internal.rules.manager.CapacityRules;
+import io.polylock.tck.internal.rules.manager.HandoverRules;
+import io.polylock.tck.internal.rules.manager.LeaderRules;
+import io.polylock.tck.internal.rules.manager.LifeCycleRules;
+import io.polylock.tck.internal.rules.manager.ListenerRules;
+import io.polylock.tck.internal.rules.manager.ManagerCallRules;
+import io.polylock.tck.internal.rules.manager.PermitRules;
+import io.polylock.tck.internal.rules.manager.WaitRules;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -128,7 +163,7 @@ public abstract class LockBackendTck {
 
     @BeforeEach
     void createEnvironment() {
-        environment = new TckEnvironment(this);
+        environment = newEnvironment();
     }
 
     @AfterEach
@@ -138,39 +173,58 @@ public abstract class LockBackendTck {
         }
     }
 
-    private TckEnvironment environment() {
+    TckEnvironment newEnvironment() {
+        Harness harness = new Harness(
+                this::createBackend,
+                this::createUnreachableBackend,
+                this::createBackendWithWrongPassword,
+                this::faults,
+                this::url,
+                this::isSingleHost,
+                this::classPath,
+                this::createManager,
+                FeatureAbsentException::new,
+                NotVerifiedException::new);
+        return new TckEnvironment(harness, new TestTime(clock(), this::simulatedStall));
+    }
+
+    private TckEnvironment currentEnvironment() {
         return Objects.requireNonNull(environment, "no test is running");
     }
 
     @Nested
     @DisplayName("Acquiring")
     class Acquiring extends AcquireRules {
-        Acquiring() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Mutual exclusion")
     class MutualExclusion extends ExclusionRules {
-        MutualExclusion() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Waiting")
     class Waiting extends WaitRules {
-        Waiting() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Asynchronous acquiring")
     class AsynchronousAcquiring extends AsyncRules {
-        AsynchronousAcquiring() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
@@ -178,96 +232,108 @@ public abstract class LockBackendTck {
     @Order(2) // these rules take longest, and run one at a time
     @DisplayName("Processes")
     class Processes extends ProcessRules {
-        Processes() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Expiry")
     class Expiry extends ExpiryRules {
-        Expiry() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Releasing")
     class Releasing extends ReleaseRules {
-        Releasing() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Renewing")
     class Renewing extends RenewRules {
-        Renewing() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Automatic renewal and loss")
     class RenewalAndLoss extends LossRules {
-        RenewalAndLoss() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Automatic renewal of several leases")
     class RenewalOfSeveralLeases extends LeaseSurvivalRules {
-        RenewalOfSeveralLeases() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Validity")
     class Validity extends ValidityRules {
-        Validity() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Unknown outcomes and failures")
     class UnknownOutcomes extends UnknownOutcomeRules {
-        UnknownOutcomes() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Error reporting")
     class ErrorReporting extends ErrorRules {
-        ErrorReporting() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Connection faults")
     class ConnectionFaults extends ConnectionFaultRules {
-        ConnectionFaults() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Faults of the store")
     class StoreFaults extends StoreFaultRules {
-        StoreFaults() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Fencing tokens")
     class FencingTokens extends FencingRules {
-        FencingTokens() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
@@ -275,80 +341,90 @@ public abstract class LockBackendTck {
     @Order(1) // listing all locks takes long after the other rules have filled the store
     @DisplayName("Hand-over and inspection")
     class HandoverAndInspection extends FeatureRules {
-        HandoverAndInspection() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Hand-over between waiting calls")
     class HandoverByManager extends HandoverRules {
-        HandoverByManager() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Release signals")
     class Signals extends SignalRules {
-        Signals() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Nodes of a quorum")
     class QuorumNodes extends QuorumMemberRules {
-        QuorumNodes() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Nodes of a quorum without a waiting thread")
     class AsynchronousQuorumNodes extends AsyncQuorumMemberRules {
-        AsynchronousQuorumNodes() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Requests in two steps")
     class SplitPhases extends SplitPhaseRules {
-        SplitPhases() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Requests without a waiting thread")
     class AsynchronousRequests extends AsyncRequestRules {
-        AsynchronousRequests() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Listeners")
     class Listeners extends ListenerRules {
-        Listeners() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Further calls of the manager")
     class ManagerCalls extends ManagerCallRules {
-        ManagerCalls() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Permits")
     class Permits extends PermitRules {
-        Permits() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
@@ -356,48 +432,54 @@ public abstract class LockBackendTck {
     @Order(1) // one of these rules lists all locks too
     @DisplayName("Readers and writers")
     class ReadersAndWriters extends ReadWriteRules {
-        ReadersAndWriters() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Readers in batches and asynchronous requests")
     class ReadMode extends ReadModeRules {
-        ReadMode() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Capacity and isolation")
     class Capacity extends CapacityRules {
-        Capacity() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Leaders")
     class Leaders extends LeaderRules {
-        Leaders() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Input")
     class Input extends InputRules {
-        Input() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 
     @Nested
     @DisplayName("Life cycle")
     class LifeCycle extends LifeCycleRules {
-        LifeCycle() {
-            super(LockBackendTck.this::environment);
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
         }
     }
 }

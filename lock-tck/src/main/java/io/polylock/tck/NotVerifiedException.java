@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import io.polylock.tck.internal.fixture.RuleAttempts;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -23,7 +24,7 @@ public final class NotVerifiedException extends TestAbortedException {
         this.hook = hook;
     }
 
-    NotVerifiedException(TooLateException last) {
+    NotVerifiedException(RuntimeException last) {
         super(
                 "not verified: all " + RuleAttempts.MOST_ATTEMPTS + " attempts were too late, the last one because "
                         + last.getMessage(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.tck.RequestReader.Kind;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -39,12 +40,22 @@ final class ProxyConnection {
     private final Socket client;
     private final Socket server;
 
-    // guarded by this
+    @GuardedBy("this")
     private Replies replies = Replies.PASS;
+
+    @GuardedBy("this")
     private final ByteArrayOutputStream heldReplies = new ByteArrayOutputStream();
+
+    @GuardedBy("this")
     private final ByteArrayOutputStream heldRequests = new ByteArrayOutputStream();
+
+    @GuardedBy("this")
     private boolean holdingRequests;
+
+    @GuardedBy("this")
     private boolean clientEnded;
+
+    @GuardedBy("this")
     private boolean serverEnded;
 
     ProxyConnection(Socket client, Socket server) {

@@ -5,6 +5,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
+import io.polylock.tck.internal.harness.HarnessCapability;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -10,6 +10,7 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import io.polylock.spi.Vote;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

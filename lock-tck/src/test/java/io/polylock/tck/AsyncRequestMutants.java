@@ -12,6 +12,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.tck.internal.probe.FaultyBackend;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;

@@ -12,6 +12,7 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
+import io.polylock.tck.internal.fixture.Requests;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

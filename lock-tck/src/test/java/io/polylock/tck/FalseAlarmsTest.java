@@ -10,6 +10,7 @@ import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -8,16 +8,19 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.tck.internal.fixture.TckEnvironment;
+import io.polylock.tck.internal.rules.failure.StoreFaultRules;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** A test harness whose hooks fail or are empty must not make a rule pass, or leave a client open. */
 class HarnessTest {
 
     private final SimulatedStore store = new SimulatedStore(backend -> backend);
 
-    private LockBackendTck kit(FaultInjector faults, AtomicInteger closed) {
+    private TckEnvironment environment(FaultInjector faults, AtomicInteger closed) {
         return new LockBackendTck() {
             @Override
             protected LockBackend createBackend() {
@@ -28,7 +31,7 @@ class HarnessTest {
             protected FaultInjector faults() {
                 return faults;
             }
-        };
+        }.newEnvironment();
     }
 
     private record CloseCountingBackend(LockBackend backend, AtomicInteger closed) implements LockBackend {
@@ -58,14 +61,14 @@ class HarnessTest {
     @Test
     void whatIsOpenIsClosedAlsoIfHealingFails() {
         AtomicInteger closed = new AtomicInteger();
-        TckEnvironment tckEnvironment = new TckEnvironment(kit(
+        TckEnvironment tckEnvironment = environment(
                 new FaultInjector() {
                     @Override
                     public void heal() {
                         throw new IllegalStateException("the server does not start");
                     }
                 },
-                closed));
+                closed);
         tckEnvironment.backend();
         tckEnvironment.backend();
         tckEnvironment.faults();
@@ -77,7 +80,7 @@ class HarnessTest {
 
     @Test
     void aRuleWithNothingToTryIsNotVerified() {
-        TckEnvironment tckEnvironment = new TckEnvironment(kit(
+        TckEnvironment tckEnvironment = environment(
                 new FaultInjector() {
                     @Override
                     public List<Intervention> foreignValues() {
@@ -92,12 +95,18 @@ class HarnessTest {
                     @Override
                     public void forget() {}
                 },
-                new AtomicInteger()));
-        StoreFaultRules rules = new StoreFaultRules(() -> tckEnvironment) {};
+                new AtomicInteger());
+        StoreFaultRules rules = new StoreFaultRules() {
+            @Override
+            public TckEnvironment environment() {
+                return tckEnvironment;
+            }
+        };
 
-        assertThatThrownBy(rules::sto8_aForeignValueIsNotChanged).isInstanceOf(NotVerifiedException.class);
-        assertThatThrownBy(rules::sto9_aRemovedForeignValueHasNoEffect).isInstanceOf(NotVerifiedException.class);
-        assertThatThrownBy(rules::sto10_aRefusedRequestGetsNoAnswer).isInstanceOf(NotVerifiedException.class);
+        for (String rule : List.of("STO-8", "STO-9", "STO-10")) {
+            assertThatThrownBy(() -> ReflectionSupport.invokeMethod(KitTests.test(rule), rules))
+                    .isInstanceOf(NotVerifiedException.class);
+        }
         tckEnvironment.close();
     }
 }

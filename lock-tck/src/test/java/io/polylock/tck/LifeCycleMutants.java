@@ -13,6 +13,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.tck.internal.probe.RecordingListener;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -256,12 +257,7 @@ final class LifeCycleMutants {
             List<LockListener> listeners = new ArrayList<>();
             for (LockListener listener : options.listeners()) {
                 EventReceiver receiver = wrong.apply(event -> deliver(listener, event));
-                listeners.add(new RecordingListener() {
-                    @Override
-                    void record(LockEvent event) {
-                        receiver.record(event);
-                    }
-                });
+                listeners.add(new RecordingListener(receiver::record));
             }
             return LockManager.of(
                     backend,

@@ -16,6 +16,8 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.tck.internal.rules.manager.ManagerCallRules;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,6 +4,8 @@ package io.polylock.tck;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.spi.LockBackend;
+import io.polylock.tck.internal.rules.feature.ReadWriteRules;
+import io.polylock.tck.internal.variant.OnEveryKindOfLease;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;

@@ -2,6 +2,7 @@
 package io.polylock.tck;
 
 import io.polylock.LockException;
+import io.polylock.tck.internal.time.TooLateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

@@ -4,6 +4,7 @@ package io.polylock.tck;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.tck.MutantRun.Verdict;
+import io.polylock.tck.internal.rules.lease.ProcessRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

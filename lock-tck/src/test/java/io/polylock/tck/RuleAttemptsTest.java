@@ -8,6 +8,8 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.tck.internal.fixture.RuleAttempts;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -21,6 +21,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
+import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -166,7 +166,8 @@ class ArchitectureTest {
                         || shown.getModifiers().contains(JavaModifier.FINAL)
                         || shown.reflect().isSealed()
                         || shown.isEnum() // its constants may have bodies, but nobody else can
-                        || (shown.getPackageName().equals(KIT)
+                        || ((shown.getPackageName().equals(KIT)
+                                        || shown.getPackageName().startsWith(KIT + ".internal."))
                                 && shown.getModifiers().contains(JavaModifier.ABSTRACT)));
         classes().that().arePublic().should(be(closed)).check(MAIN);
     }

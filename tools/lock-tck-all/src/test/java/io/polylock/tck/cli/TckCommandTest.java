@@ -43,7 +43,8 @@ class TckCommandTest {
         assertThat(output.out())
                 .contains("passed          ACQ-1", "failed          REL-2")
                 .contains("failed: REL-2 MUST NOT free a lock that another owner token holds", "  Why: ")
-                .containsPattern("expected: <OTHER_OWNER> but was: <HELD>\n {6}at io\\.polylock\\.tck\\.ReleaseRules")
+                .containsPattern(
+                        "expected: <OTHER_OWNER> but was: <HELD>\n {6}at io\\.polylock\\.tck\\.internal\\.rules\\.lease\\.ReleaseRules")
                 .endsWith("Does not conform in the rules that ran: 1 rule failed.\n");
         assertThat(output.exitCode()).isEqualTo(1);
     }
