@@ -4,16 +4,10 @@ package io.polylock.redis;
 import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
-import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
-import io.polylock.redis.internal.cluster.ClusterTopology;
-import io.polylock.redis.internal.connection.ConnectionPool;
-import io.polylock.redis.internal.connection.ConnectionSettings;
-import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.connection.JedisConnectionPool;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.JedisScriptExecutor;
-import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.execution.ReplicaAcknowledgement;
 import io.polylock.redis.internal.execution.ScriptExecutor;
@@ -24,9 +18,6 @@ import io.polylock.redis.internal.feature.RedisOperations;
 import io.polylock.redis.internal.feature.RedisQuorumMember;
 import io.polylock.redis.internal.feature.RedisSplitPhase;
 import io.polylock.redis.internal.script.RedisKeys;
-import io.polylock.redis.internal.sentinel.MasterLocator;
-import io.polylock.redis.internal.sentinel.SentinelClient;
-import io.polylock.redis.internal.sentinel.SentinelConnectionPool;
 import io.polylock.redis.internal.signal.JedisSubscriberTransport;
 import io.polylock.redis.internal.signal.PooledSubscriberTransport;
 import io.polylock.redis.internal.signal.RedisReleaseSignals;
@@ -36,7 +27,6 @@ import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.redis.internal.signal.SubscriberTransport;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
-import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
@@ -85,65 +75,9 @@ record RedisBackendBuilder(
         }
     }
 
-    static RedisBackendBuilder forUrl(BackendUrl given, Optional<SSLSocketFactory> sockets, RedisUrl.Logins logins) {
+    static RedisBackendBuilder forUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, RedisUrl.Logins logins) {
         BackendThreads threads = newThreads();
-        RedisUrl url = new RedisUrl(given, sockets, logins, threads);
-        Function<Host, DirectConnectionPool> pools = address -> new DirectConnectionPool(address, url.settings());
-        Function<Host, DirectConnectionPool> subscriberPools =
-                address -> new DirectConnectionPool(address, url.settings().withPool(1));
-        return switch (url.deployment()) {
-            case SINGLE_SERVER -> {
-                Host server = url.hosts().get(0);
-                yield forMaster(threads, url, pools.apply(server), subscriberPools.apply(server));
-            }
-            case SENTINEL -> {
-                ConnectionSettings settings = url.sentinelSettings();
-                MasterLocator locator = new MasterLocator(
-                        threads,
-                        url.hosts(),
-                        url.service(),
-                        address -> new SentinelClient(address, url.service(), settings));
-                yield forMaster(
-                        threads,
-                        url,
-                        new SentinelConnectionPool(locator, pools),
-                        new SentinelConnectionPool(locator, subscriberPools));
-            }
-            case CLUSTER -> {
-                ClusterTopology topology = new ClusterTopology(
-                        threads,
-                        url.hosts(),
-                        pools.andThen(
-                                pool -> executor(threads, pool, url.settings().pool(), url.options())));
-                yield of(
-                        threads,
-                        url,
-                        new ClusterScriptExecutor(threads, topology),
-                        context -> new ClusterSignalSubscriber(topology, subscriberPools::apply, context));
-            }
-        };
-    }
-
-    private static RedisBackendBuilder forMaster(
-            BackendThreads threads, RedisUrl url, ConnectionPool pool, ConnectionPool subscriberPool) {
-        ScriptExecutor executor = executor(threads, pool, url.settings().pool(), url.options());
-        SubscriberTransport transport = new PooledSubscriberTransport(subscriberPool);
-        return of(threads, url, executor, context -> new SubscriberConnection(transport, context));
-    }
-
-    private static RedisBackendBuilder of(
-            BackendThreads threads,
-            RedisUrl url,
-            ScriptExecutor executor,
-            Function<SignalContext, SignalSubscriber> subscribers) {
-        return new RedisBackendBuilder(
-                threads,
-                executor,
-                url.deployment(),
-                url.options().prefix(),
-                url.retention(),
-                url.name(),
-                Optional.of(subscribers));
+        return new OwnConnections(threads, new RedisUrl(url, sockets, logins, threads)).builder();
     }
 
     static RedisBackendBuilder forClient(UnifiedJedis client, RedisOptions options) {
@@ -154,13 +88,10 @@ record RedisBackendBuilder(
                     + client.getClass().getSimpleName() + " does not provide: use a RedisClient, or a URL");
         }
         BackendThreads threads = newThreads();
-        ScriptExecutor executor = pool.isPresent()
-                ? executor(
-                        threads,
-                        new JedisConnectionPool(threads, pool.get()),
-                        pool.get().getMaxTotal(),
-                        options)
-                : new JedisScriptExecutor(threads, client);
+        ReplicaAcknowledgement replicas = new ReplicaAcknowledgement(options.replicas(), options.replicasWithin());
+        ScriptExecutor executor = pool.<ScriptExecutor>map(each -> new PooledScriptExecutor(
+                        threads, new JedisConnectionPool(threads, each), each.getMaxTotal(), replicas))
+                .orElseGet(() -> new JedisScriptExecutor(threads, client));
         return new RedisBackendBuilder(
                 threads, executor, deploymentOf(client), options.prefix(), Retention.DEFAULT, name, Optional.empty());
     }
@@ -241,17 +172,6 @@ record RedisBackendBuilder(
 
     private static BackendThreads newThreads() {
         return new BackendThreads("polylock-redis", LockClock.system());
-    }
-
-    private static NodeExecutor executor(
-            BackendThreads threads, ConnectionPool pool, int connections, RedisOptions options) {
-        return new PooledScriptExecutor(
-                threads,
-                pool,
-                connections,
-                options.replicas() == 0
-                        ? Optional.empty()
-                        : Optional.of(new ReplicaAcknowledgement(options.replicas(), options.replicasWithin())));
     }
 
     private static Optional<Pool<Connection>> poolOf(UnifiedJedis client) {

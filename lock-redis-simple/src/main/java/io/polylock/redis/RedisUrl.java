@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
 import redis.clients.jedis.RedisCredentials;
 
-/** The parsed and checked URL of a Redis backend. Immutable. */
+/**
+ * Reads the parts of the URL of a Redis backend. Each method throws {@link IllegalArgumentException} if its part breaks a rule; the message
+ * says which, and shows no password. Immutable.
+ */
 final class RedisUrl {
 
     private static final Set<String> OPTIONS =
@@ -35,10 +38,7 @@ final class RedisUrl {
     private final Logins logins;
     private final UrlOptions given;
     private final DeploymentMode deployment;
-    private final List<Host> hosts;
-    private final String service;
-    private final RedisOptions options;
-    private final Retention retention;
+
     private final ConnectionSettings settings;
 
     /** The application's replacements for the logins in a URL. */
@@ -47,11 +47,7 @@ final class RedisUrl {
         static final Logins NONE = new Logins(Optional.empty(), Optional.empty());
     }
 
-    /**
-     * Parses a URL with a supported scheme.
-     *
-     * @throws IllegalArgumentException if it breaks a rule; the message says which, and shows no password
-     */
+    /** Takes a URL with a supported scheme, and checks the names of its options and the settings of its connections. */
     RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, Logins logins, BackendThreads threads) {
         this.url = url;
         this.threads = threads;
@@ -69,10 +65,7 @@ final class RedisUrl {
             known.addAll(UrlOptions.TLS);
         }
         url.requireOptions(known);
-        this.hosts = readHosts();
-        this.service = readService();
-        this.options = readOptions();
-        this.retention = Retention.of(url.options());
+
         this.settings = new ConnectionSettings(
                 handshake(), given.pool(), given.connectMillis().map(Duration::ofMillis), tls(sockets));
     }
@@ -88,16 +81,6 @@ final class RedisUrl {
         return deployment;
     }
 
-    /** The servers or sentinels, each with its port. Exactly one in {@link DeploymentMode#SINGLE_SERVER}. */
-    List<Host> hosts() {
-        return hosts;
-    }
-
-    /** The name of the master in the configuration of the sentinels, or an empty text without sentinels. */
-    String service() {
-        return service;
-    }
-
     /** The settings for connections to the servers that keep the locks. */
     ConnectionSettings settings() {
         return settings;
@@ -111,24 +94,20 @@ final class RedisUrl {
                 0,
                 given.clientName(),
                 logins.sentinels().map(provider -> new CredentialsSource(threads, provider)));
-        return new ConnectionSettings(handshake, hosts.size(), settings.connectTimeout(), settings.tls());
-    }
-
-    RedisOptions options() {
-        return options;
+        return new ConnectionSettings(handshake, hosts().size(), settings.connectTimeout(), settings.tls());
     }
 
     Retention retention() {
-        return retention;
+        return Retention.of(url.options());
     }
 
     /** The name of the backend in messages. It has neither logins nor options. */
     String name() {
         String servers = (isEncrypted() ? "rediss" : "redis") + deployment.suffix() + "://"
-                + hosts.stream().map(Host::toString).collect(Collectors.joining(","));
+                + hosts().stream().map(Host::toString).collect(Collectors.joining(","));
         return switch (deployment) {
             case SINGLE_SERVER -> servers + "/" + database();
-            case SENTINEL -> servers + "/" + service + "/" + database();
+            case SENTINEL -> servers + "/" + service() + "/" + database();
             case CLUSTER -> servers;
         };
     }
@@ -145,7 +124,8 @@ final class RedisUrl {
         return new IllegalArgumentException("a " + url.scheme() + " URL must be " + form());
     }
 
-    private List<Host> readHosts() {
+    /** The servers or sentinels, each with its port. Exactly one in {@link DeploymentMode#SINGLE_SERVER}. */
+    List<Host> hosts() {
         if (url.hosts().isEmpty()) {
             throw misformed();
         }
@@ -159,7 +139,8 @@ final class RedisUrl {
                 .toList();
     }
 
-    private String readService() {
+    /** The name of the master in the configuration of the sentinels, or an empty text without sentinels. */
+    String service() {
         if (deployment != DeploymentMode.SENTINEL) {
             return "";
         }
@@ -170,7 +151,7 @@ final class RedisUrl {
         return first;
     }
 
-    private RedisOptions readOptions() {
+    RedisOptions options() {
         RedisOptions defaults = RedisOptions.DEFAULTS;
         int replicas = given.text("replicas")
                 .map(text -> UrlOptions.number("option 'replicas'", text, 0, RedisOptions.MOST_REPLICAS))
@@ -185,7 +166,7 @@ final class RedisUrl {
 
     private int database() {
         String text = deployment == DeploymentMode.SENTINEL
-                ? url.path().substring(service.length()).replaceFirst("^/", "")
+                ? url.path().substring(service().length()).replaceFirst("^/", "")
                 : url.path();
         return given.database(text, deployment == DeploymentMode.CLUSTER ? 0 : UrlOptions.LARGEST_DATABASE);
     }
@@ -211,8 +192,7 @@ final class RedisUrl {
     }
 
     private boolean isEncrypted() {
-        return ENCRYPTED.contains(url.scheme()
-                .substring(0, url.scheme().length() - deployment.suffix().length()));
+        return ENCRYPTED.stream().anyMatch(name -> url.scheme().equals(name + deployment.suffix()));
     }
 
     private Optional<Tls> tls(Optional<SSLSocketFactory> sockets) {

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.HastyRequests;
@@ -204,7 +205,7 @@ class AsyncRequestsIT {
                 .map(Map.Entry::getValue)
                 .filter(frames -> frames.length > 0 && frames[0].getMethodName().equals("park"))
                 .flatMap(Stream::of)
-                .anyMatch(frame -> frame.getMethodName().equals("awaitTurn"));
+                .anyMatch(frame -> frame.getClassName().equals(ConnectionPool.class.getName()));
     }
 
     private static List<CompletionStage<Acquisition>> flood(LockBackend backend, int count) {

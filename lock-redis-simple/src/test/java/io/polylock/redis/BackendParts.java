@@ -4,7 +4,6 @@ package io.polylock.redis;
 import io.polylock.redis.internal.cluster.ClusterSignalSubscriber;
 import io.polylock.redis.internal.cluster.ClusterTopology;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
-import io.polylock.redis.internal.execution.PooledScriptExecutor;
 import io.polylock.redis.internal.signal.SignalContext;
 import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.spi.BackendUrl;
@@ -19,31 +18,22 @@ import java.util.function.UnaryOperator;
 final class BackendParts implements AutoCloseable {
 
     final BackendThreads threads = new BackendThreads("polylock-redis", LockClock.system());
-    final RedisUrl url;
+    final OwnConnections connections;
 
     BackendParts(String url) {
-        this.url = new RedisUrl(BackendUrl.parse(url), Optional.empty(), RedisUrl.Logins.NONE, threads);
+        this.connections = new OwnConnections(
+                threads, new RedisUrl(BackendUrl.parse(url), Optional.empty(), RedisUrl.Logins.NONE, threads));
     }
 
     /** A pool of one connection to the first host. */
     DirectConnectionPool pool() {
-        return pool(url.hosts().get(0));
-    }
-
-    DirectConnectionPool pool(Host server) {
-        return new DirectConnectionPool(server, url.settings().withPool(1));
+        return connections.subscriberPool(connections.url().hosts().get(0));
     }
 
     /** The topology of a cluster, which reaches each node at the address that the function returns for it. */
     ClusterTopology topology(UnaryOperator<Host> route) {
         return new ClusterTopology(
-                threads,
-                url.hosts(),
-                node -> new PooledScriptExecutor(
-                        threads,
-                        new DirectConnectionPool(route.apply(node), url.settings()),
-                        url.settings().pool(),
-                        Optional.empty()));
+                threads, connections.url().hosts(), node -> connections.executor(connections.pool(route.apply(node))));
     }
 
     /** A subscriber of a cluster that ends unused channels after the given time. */
@@ -51,7 +41,7 @@ final class BackendParts implements AutoCloseable {
         SignalContext.Timeouts usual = SignalContext.Timeouts.DEFAULT;
         SignalContext.Timeouts timeouts = new SignalContext.Timeouts(usual.idle(), usual.answer(), unused);
         return new ClusterSignalSubscriber(
-                topology, this::pool, new SignalContext(threads, "polylock:test", timeouts, listener));
+                topology, connections::subscriberPool, new SignalContext(threads, "polylock:test", timeouts, listener));
     }
 
     @Override

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.sentinel.MasterLocator;
-import io.polylock.redis.internal.sentinel.SentinelClient;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
@@ -22,12 +21,7 @@ class MasterLocatorTest {
     void aMasterStaysSuspectedUntilASentinelAnswers() {
         try (FakeServer sentinel = FakeServer.replyingWith(ADDRESS + CONFIGURATION)) {
             BackendParts parts = new BackendParts(sentinel.url("").replace("redis:", "redis+sentinel:") + "/orders");
-            RedisUrl url = parts.url;
-            MasterLocator locator = new MasterLocator(
-                    parts.threads,
-                    url.hosts(),
-                    url.service(),
-                    address -> new SentinelClient(address, url.service(), url.sentinelSettings()));
+            MasterLocator locator = parts.connections.locator();
             BackendUrl.Host master = locator.master(Deadline.in(ANSWER_WITHIN));
             locator.suspect(master);
 

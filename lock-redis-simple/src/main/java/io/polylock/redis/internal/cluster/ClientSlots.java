@@ -17,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
@@ -37,7 +40,7 @@ public final class ClientSlots implements Sharding {
     private Deadline nextRead = Deadline.in(Duration.ZERO);
 
     @GuardedBy("this")
-    private boolean isReading;
+    private Future<?> lastRead = CompletableFuture.completedFuture(true);
 
     private volatile SlotMap slots = SlotMap.EMPTY;
 
@@ -61,26 +64,21 @@ public final class ClientSlots implements Sharding {
 
     /** Reads the slots in the background, unless they are recent or an earlier read still waits for the client's pool. */
     private synchronized void refresh() {
-        if (nextRead.hasPassed() && !isReading) {
+        if (nextRead.hasPassed() && lastRead.isDone()) {
             nextRead = Deadline.in(LONGEST_AGE);
-            isReading = threads.tryExecute("slots", this::read);
+            FutureTask<?> read = new FutureTask<>(this::read, true);
+            lastRead = threads.tryExecute("slots", read) ? read : lastRead;
         }
     }
 
     private void read() {
-        try {
-            List<Map.Entry<String, ConnectionPool>> candidates =
-                    new ArrayList<>(nodes.get().entrySet());
-            Collections.shuffle(candidates);
-            candidates.stream()
-                    .flatMap(node -> read(node.getKey(), node.getValue()).stream())
-                    .findFirst()
-                    .ifPresent(read -> slots = read);
-        } finally {
-            synchronized (this) {
-                isReading = false;
-            }
-        }
+        List<Map.Entry<String, ConnectionPool>> candidates =
+                new ArrayList<>(nodes.get().entrySet());
+        Collections.shuffle(candidates);
+        candidates.stream()
+                .flatMap(node -> read(node.getKey(), node.getValue()).stream())
+                .findFirst()
+                .ifPresent(read -> slots = read);
     }
 
     private static Optional<SlotMap> read(String address, ConnectionPool pool) {

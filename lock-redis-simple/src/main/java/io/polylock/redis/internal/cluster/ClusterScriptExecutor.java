@@ -9,8 +9,6 @@ import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
-import io.polylock.redis.internal.execution.RoutedCall;
-import io.polylock.redis.internal.execution.RoutedCall.Route;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
@@ -211,7 +209,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         Object run() {
             while (true) {
                 Host node = importingNode.orElseGet(() -> topology.master(slot, deadline));
-                RoutedCall attempt = attemptOn(node);
+                Script.Call attempt = attemptOn(node);
                 try {
                     return topology.node(node).run(attempt, queue, deadline);
                 } catch (LockBackendException e) {
@@ -229,7 +227,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         }
 
         private CompletableFuture<Object> submitTo(Host node) {
-            RoutedCall attempt = attemptOn(node);
+            Script.Call attempt = attemptOn(node);
             return topology.node(node)
                     .submit(attempt, queue, deadline)
                     .exceptionallyCompose(error -> Futures.withoutWrapper(error) instanceof LockBackendException failure
@@ -250,12 +248,12 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         }
 
         /** Counts an attempt, or throws if the last one could not reach this node. */
-        private RoutedCall attemptOn(Host node) {
+        private Script.Call attemptOn(Host node) {
             if (unreachable.isPresent() && unreachable.get().address().equals(node)) {
                 throw unreachable.get().failure();
             }
             attempts++;
-            return new RoutedCall(call, importingNode.isPresent() ? Route.IMPORTER : Route.OWNER);
+            return importingNode.isPresent() ? call.toImporter() : call;
         }
 
         /** Returns the pause before the next attempt, or throws if there must be none. Never blocks. */

@@ -18,20 +18,12 @@ public record ShardChannel(int slot, Type type, String name) {
         /** Messages go to all nodes, but PUBLISH returns only the number of subscribers on the node that executes it. */
         PLAIN(Command.SUBSCRIBE, Command.UNSUBSCRIBE);
 
-        private final Command subscribe;
-        private final Command unsubscribe;
+        final Command subscribe;
+        final Command unsubscribe;
 
         Type(Command subscribe, Command unsubscribe) {
             this.subscribe = subscribe;
             this.unsubscribe = unsubscribe;
-        }
-
-        Command subscribe() {
-            return subscribe;
-        }
-
-        Command unsubscribe() {
-            return unsubscribe;
         }
 
         /**

@@ -33,15 +33,12 @@ final class ShardSubscriberConnection {
      */
     private static final int MOST_UNANSWERED = 64;
 
-    /** A command for a channel. Compared by identity, because the same command may be sent twice. */
-    private static final class Request {
-        private final Command command;
-        private final ShardChannel channel;
-
-        Request(Command command, ShardChannel channel) {
-            this.command = command;
-            this.channel = channel;
-        }
+    /**
+     * A command for a channel.
+     *
+     * @param identity distinguishes the same command if it is sent twice
+     */
+    private record Request(Command command, ShardChannel channel, Object identity) {
 
         boolean is(Command otherCommand, String channelName) {
             return command == otherCommand && channel.name().equals(channelName);
@@ -94,12 +91,12 @@ final class ShardSubscriberConnection {
 
     synchronized void subscribe(ShardChannel channel) {
         channels.put(channel.name(), channel);
-        request(channel.type().subscribe(), channel);
+        request(channel.type().subscribe, channel);
     }
 
     synchronized void unsubscribe(ShardChannel channel) {
         if (channels.remove(channel.name()) != null) {
-            request(channel.type().unsubscribe(), channel);
+            request(channel.type().unsubscribe, channel);
         }
     }
 
@@ -136,7 +133,7 @@ final class ShardSubscriberConnection {
         if (ended) {
             opened.abort();
         }
-        lastTrafficNanos = nanoTime();
+        lastTrafficNanos = context.nanoTime();
         context.after(context.timeouts().idle(), this::check);
         sendRequests();
     }
@@ -146,11 +143,11 @@ final class ShardSubscriberConnection {
         try {
             reply = from.connection().getUnflushedObject();
         } catch (JedisDataException error) {
-            lastTrafficNanos = nanoTime();
+            lastTrafficNanos = context.nanoTime();
             nextAnswered().ifPresent(request -> refused(request, error));
             return;
         }
-        lastTrafficNanos = nanoTime();
+        lastTrafficNanos = context.nanoTime();
         if (!(reply instanceof List<?> parts && parts.size() == 3)) {
             return;
         }
@@ -183,7 +180,7 @@ final class ShardSubscriberConnection {
     }
 
     private void refused(Request request, JedisDataException error) {
-        if (request.command == request.channel.type().subscribe()) {
+        if (request.command == request.channel.type().subscribe) {
             synchronized (this) {
                 channels.remove(request.channel.name());
             }
@@ -199,7 +196,7 @@ final class ShardSubscriberConnection {
     }
 
     private synchronized void request(Command command, ShardChannel channel) {
-        unsent.add(new Request(command, channel));
+        unsent.add(new Request(command, channel, new Object()));
         sendRequests();
     }
 
@@ -208,17 +205,14 @@ final class ShardSubscriberConnection {
             return;
         }
         try {
-            boolean sent = false;
+
             while (unanswered.size() < MOST_UNANSWERED && !unsent.isEmpty()) {
                 Request request = unsent.remove();
                 connection.get().send(new CommandArguments(request.command).add(request.channel.name()));
                 unanswered.add(request);
                 context.after(context.timeouts().answer(), () -> requireAnswer(request));
-                sent = true;
             }
-            if (sent) {
-                connection.get().flush();
-            }
+            connection.get().flush();
         } catch (JedisException broken) {
             connection.get().abort(); // the reading thread gets an exception and reports it
         }
@@ -228,7 +222,7 @@ final class ShardSubscriberConnection {
         boolean silent;
         synchronized (this) {
             silent = unanswered.contains(request)
-                    && nanoTime() - lastTrafficNanos
+                    && context.nanoTime() - lastTrafficNanos
                             >= context.timeouts().answer().toNanos();
         }
         if (silent) {
@@ -241,7 +235,7 @@ final class ShardSubscriberConnection {
         if (ended) {
             return;
         }
-        Duration left = context.timeouts().idle().minusNanos(nanoTime() - lastTrafficNanos);
+        Duration left = context.timeouts().idle().minusNanos(context.nanoTime() - lastTrafficNanos);
         if (left.toNanos() <= 0) {
             channels.values().stream().findFirst().ifPresent(this::subscribe);
             left = context.timeouts().idle();
@@ -257,9 +251,5 @@ final class ShardSubscriberConnection {
             close();
         }
         listener.ended(this, reason);
-    }
-
-    private long nanoTime() {
-        return context.threads().clock().nanoTime();
     }
 }

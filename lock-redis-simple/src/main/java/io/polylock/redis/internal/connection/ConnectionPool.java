@@ -1,14 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
 /** A pool of connections to one Redis server. Thread-safe. */
 public interface ConnectionPool extends AutoCloseable {
 
     /** A connection that was idle for longer may be broken. It is the shortest {@code timeout} after which Redis closes one. */
     Duration LONG_IDLE = Duration.ofSeconds(1);
+
+    /**
+     * Waits for the permit to use a connection. An interrupted thread gets a free one too, because it may have to release a lock.
+     *
+     * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
+     */
+    static void acquire(Semaphore permits, Deadline deadline, String place) {
+        try {
+            boolean takenAtOnce = Thread.currentThread().isInterrupted() && permits.tryAcquire();
+            if (!takenAtOnce && !permits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
+                throw RedisErrors.allInUse(place);
+            }
+        } catch (InterruptedException e) {
+            throw RequestFailures.interrupted(place, e);
+        }
+    }
 
     /**
      * Takes a connection out of the pool, or opens one.
@@ -28,15 +48,18 @@ public interface ConnectionPool extends AutoCloseable {
         discard(connection);
     }
 
-    /** Closes the idle connections, because one to the same server has just failed and they are probably broken too. */
-    void discardIdle(RedisConnection failed);
+    /**
+     * Closes the idle connections, because one to the same server has just failed and they are probably broken too. Those of the
+     * application stay.
+     */
+    default void discardIdle(RedisConnection failed) {}
 
     /**
-     * Finds the reason why a server closed a new connection without an answer.
+     * Finds the reason why a server closed a new connection without an answer. The client of the application has connected before.
      *
      * @throws io.polylock.LockBackendException if it expects TLS, and the connections of this pool have none
      */
-    void failIfServerExpectsTls(Deadline deadline);
+    default void failIfServerExpectsTls(Deadline deadline) {}
 
     /** The address of the server, as far as it is known, for messages. */
     String place();

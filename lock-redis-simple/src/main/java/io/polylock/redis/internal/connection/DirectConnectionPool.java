@@ -3,7 +3,6 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.TlsErrors;
 import io.polylock.spi.BackendUrl;
@@ -15,7 +14,7 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisConnectionException;
@@ -90,7 +89,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
-        acquirePermit(deadline);
+        ConnectionPool.acquire(permits, deadline, place);
         try {
             return lastUsed().orElseGet(() -> connect(deadline));
         } catch (RuntimeException | Error e) {
@@ -101,13 +100,10 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public void release(RedisConnection connection) {
-        idle.addFirst(new Idle((DirectConnection) connection, Deadline.in(Duration.ZERO)));
+        keep(new Idle((DirectConnection) connection, Deadline.in(Duration.ZERO)));
         Idle oldest = idle.peekLast();
         if (oldest != null && oldest.isTooOld() && idle.remove(oldest)) {
             oldest.connection.abort();
-        }
-        if (closed) {
-            discardIdle();
         }
         permits.release();
     }
@@ -119,17 +115,13 @@ public final class DirectConnectionPool implements ConnectionPool {
     @Override
     public void discard(RedisConnection connection) {
         connection.abort();
-        for (Idle each : idle.toArray(Idle[]::new)) {
-            if (each.isLongIdle() && idle.remove(each)) {
-                each.connection.abort();
-            }
-        }
+        closeIdle(Idle::isLongIdle);
         permits.release();
     }
 
     @Override
     public void discardIdle(RedisConnection failed) {
-        discardIdle();
+        closeIdle(any -> true);
     }
 
     @Override
@@ -152,16 +144,22 @@ public final class DirectConnectionPool implements ConnectionPool {
             last.connection.abort();
             return true;
         }
-        idle.addFirst(last);
-        if (closed) {
-            discardIdle();
-        }
+        keep(last);
         return false;
     }
 
-    private void discardIdle() {
-        for (Idle each = idle.pollFirst(); each != null; each = idle.pollFirst()) {
-            each.connection.abort();
+    private void keep(Idle unused) {
+        idle.addFirst(unused);
+        if (closed) {
+            closeIdle(any -> true);
+        }
+    }
+
+    private void closeIdle(Predicate<Idle> selected) {
+        for (Idle each : idle) {
+            if (selected.test(each) && idle.remove(each)) {
+                each.connection.abort();
+            }
         }
     }
 
@@ -173,18 +171,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     @Override
     public void close() {
         closed = true;
-        discardIdle();
-    }
-
-    private void acquirePermit(Deadline deadline) {
-        try {
-            // the first call takes a free permit on an interrupted thread too, which may have to release a lock
-            if (!permits.tryAcquire() && !permits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
-                throw RedisErrors.allInUse(place());
-            }
-        } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place(), e);
-        }
+        closeIdle(any -> true);
     }
 
     private Optional<RedisConnection> lastUsed() {

@@ -80,15 +80,8 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     @Override
     public void release(RedisConnection connection) {
-        SharedRedisConnection shared = (SharedRedisConnection) connection;
-        try {
-            shared.restoreTimeout();
-        } catch (JedisException closed) {
-            discard(connection);
-            return;
-        }
         idleCheck.used(connection.connection());
-        if (!shared.isReusable()) {
+        if (!((SharedRedisConnection) connection).restore()) {
             discard(connection);
         } else if (pool.getTestOnReturn() || closesReturnedConnection()) {
             runOnWorker(() -> pool.returnResource(connection.connection()));
@@ -108,14 +101,6 @@ public final class JedisConnectionPool implements ConnectionPool {
         connection.abort();
         runOnWorker(() -> returnBroken(connection.connection()));
     }
-
-    /** Does nothing, because the client of the application has already connected to the server. */
-    @Override
-    public void failIfServerExpectsTls(Deadline deadline) {}
-
-    /** Does nothing, because the idle connections belong to the application. */
-    @Override
-    public void discardIdle(RedisConnection failed) {}
 
     @Override
     public String place() {

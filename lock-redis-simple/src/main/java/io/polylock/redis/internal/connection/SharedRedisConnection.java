@@ -18,6 +18,7 @@ import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
+import redis.clients.jedis.exceptions.JedisException;
 
 /**
  * A connection from the pool of the application's client. The application may have left it in another database, in a transaction,
@@ -100,14 +101,14 @@ final class SharedRedisConnection implements RedisConnection {
         }
     }
 
-    /** Returns whether the connection may return to the pool. */
-    boolean isReusable() {
-        return state != State.UNVERIFIED;
-    }
-
-    /** Restores the timeout that the application had set. */
-    void restoreTimeout() {
-        connection.setSoTimeout(soTimeout);
+    /** Restores the timeout that the application had set. Returns whether the connection may return to the pool. */
+    boolean restore() {
+        try {
+            connection.setSoTimeout(soTimeout);
+            return state != State.UNVERIFIED;
+        } catch (JedisException closed) {
+            return false;
+        }
     }
 
     /** Sends SELECT and PING in a round trip of their own. Returns false if the connection is not fit for a request. */

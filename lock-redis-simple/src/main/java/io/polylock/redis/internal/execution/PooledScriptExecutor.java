@@ -14,12 +14,10 @@ import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -44,13 +42,13 @@ public final class PooledScriptExecutor implements NodeExecutor {
     private final ConnectionPool pool;
     private final SenderThreads acquireSenders;
     private final SenderThreads holderSenders;
-    private final RequestQueue<RoutedCall, Object> acquireQueue;
-    private final RequestQueue<RoutedCall, Object> holderQueue;
+    private final RequestQueue<Script.Call, Object> acquireQueue;
+    private final RequestQueue<Script.Call, Object> holderQueue;
 
     /** Gives batches the connections in their order. A pool prefers the sender that has just returned one to a sender that waits. */
     private final Semaphore turns;
 
-    private final Optional<ReplicaAcknowledgement> replicas;
+    private final ReplicaAcknowledgement replicas;
     private final ServerCheck serverCheck = new ServerCheck();
 
     /** The scripts that were sent as text before, so that the server probably has them in its cache. */
@@ -62,10 +60,10 @@ public final class PooledScriptExecutor implements NodeExecutor {
      * Creates an executor without connecting.
      *
      * @param connections the size of the pool, or a negative number if it has no limit
-     * @param replicas the replicas that must acknowledge a grant or a renewal, if any
+     * @param replicas the replicas that must acknowledge a grant or a renewal
      */
     public PooledScriptExecutor(
-            BackendThreads threads, ConnectionPool pool, int connections, Optional<ReplicaAcknowledgement> replicas) {
+            BackendThreads threads, ConnectionPool pool, int connections, ReplicaAcknowledgement replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
         var shared = new RequestQueue.Pool(threads, limit, pool::place, () -> RedisErrors.queuedTooLong(pool.place()));
@@ -77,26 +75,26 @@ public final class PooledScriptExecutor implements NodeExecutor {
         this.replicas = replicas;
     }
 
-    private RequestQueue<RoutedCall, Object> newQueue(
+    private RequestQueue<Script.Call, Object> newQueue(
             int connections, RequestQueue.Pool shared, SenderThreads senders) {
         return new RequestQueue<>(
-                shared.withSenders(senders, MOST_SENDERS), connections, RoutedCall::bytes, this::runBatch);
+                shared.withSenders(senders, MOST_SENDERS), connections, ScriptBatch::bytes, this::runBatch);
     }
 
     /** Runs a script as a batch of one on the thread of the caller, if a connection is free. */
     @Override
-    public Object run(RoutedCall call, QueueKind kind, Deadline deadline) {
-        return queue(kind).call(call, deadline, alone -> execute(new ScriptBatch(this, List.of(alone), replicas)));
+    public Object run(Script.Call call, QueueKind kind, Deadline deadline) {
+        return queue(kind).call(call, deadline, alone -> execute(List.of(alone), deadline));
     }
 
     @Override
-    public CompletableFuture<Object> submit(RoutedCall call, QueueKind kind, Deadline deadline) {
+    public CompletableFuture<Object> submit(Script.Call call, QueueKind kind, Deadline deadline) {
         return queue(kind).submit(call, deadline);
     }
 
     @Override
     public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-        return holderQueue.runNow(calls.stream().map(RoutedCall::toOwner).toList(), deadline).stream()
+        return holderQueue.runNow(calls, deadline).stream()
                 .map(request -> ScriptResult.of(request::reply))
                 .toList();
     }
@@ -123,18 +121,18 @@ public final class PooledScriptExecutor implements NodeExecutor {
         holderSenders.close();
     }
 
-    private RequestQueue<RoutedCall, Object> queue(QueueKind kind) {
+    private RequestQueue<Script.Call, Object> queue(QueueKind kind) {
         return kind == QueueKind.ACQUIRE ? acquireQueue : holderQueue;
     }
 
     /** Gives every request a result. */
-    private void runBatch(List<BatchedRequest<RoutedCall, Object>> requests) {
-        ScriptBatch batch = new ScriptBatch(this, requests, replicas);
+    private void runBatch(List<BatchedRequest<Script.Call, Object>> requests) {
+        Deadline deadline = BatchedRequest.latestDeadline(requests);
         try {
-            requireTime(batch.deadline());
-            awaitTurn(batch.deadline());
+            requireTime(deadline);
+            ConnectionPool.acquire(turns, deadline, place());
             try {
-                execute(batch);
+                execute(requests, deadline);
             } finally {
                 turns.release();
             }
@@ -143,22 +141,10 @@ public final class PooledScriptExecutor implements NodeExecutor {
         }
     }
 
-    private void awaitTurn(Deadline deadline) {
-        try {
-            boolean takenAtOnce = Thread.currentThread().isInterrupted() && turns.tryAcquire();
-            if (!takenAtOnce && !turns.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
-                throw RedisErrors.allInUse(place());
-            }
-        } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place(), e);
-        }
-    }
-
-    private void execute(ScriptBatch batch) {
-        withConnection(batch.deadline(), connection -> {
-            batch.write(connection);
-            batch.read(connection);
-            return batch;
+    private void execute(List<BatchedRequest<Script.Call, Object>> requests, Deadline deadline) {
+        withConnection(deadline, connection -> {
+            new ScriptBatch(this, connection, replicas).run(requests, deadline);
+            return requests;
         });
     }
 

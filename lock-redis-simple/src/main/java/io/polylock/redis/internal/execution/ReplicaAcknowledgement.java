@@ -16,7 +16,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  *
  * <p>Source: <a href="https://redis.io/docs/latest/commands/wait/">WAIT</a>.
  *
- * @param count the number of replicas, at least 1
+ * @param count the number of replicas, or 0 if none must
  * @param within the maximum time to wait for them
  */
 public record ReplicaAcknowledgement(int count, Duration within) {

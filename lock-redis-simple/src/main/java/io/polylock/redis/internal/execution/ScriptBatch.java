@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.RedisConnection;
-import io.polylock.redis.internal.execution.RoutedCall.Route;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redis.internal.script.Script.Route;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BatchedRequest;
 import java.util.ArrayList;
@@ -28,74 +30,82 @@ import redis.clients.jedis.exceptions.JedisRedirectionException;
  */
 final class ScriptBatch {
 
+    /** The command, the digest of the script and the number of keys, in the protocol of Redis. */
+    private static final int COMMAND_BYTES = 72;
+
+    private static final int BYTES_AROUND_AN_ARGUMENT = 8;
+
     private final PooledScriptExecutor executor;
-    private final List<BatchedRequest<RoutedCall, Object>> requests;
-    private final Deadline deadline;
-    private final Optional<ReplicaAcknowledgement> replicas;
-    private final Map<BatchedRequest<RoutedCall, Object>, Object> unacknowledged = new LinkedHashMap<>();
-    private final List<BatchedRequest<RoutedCall, Object>> written = new ArrayList<>();
+    private final RedisConnection connection;
+    private final ReplicaAcknowledgement replicas;
+    private final Map<BatchedRequest<Script.Call, Object>, Object> unacknowledged = new LinkedHashMap<>();
+
     private Optional<LockBackendException> serverError = Optional.empty();
 
-    ScriptBatch(
-            PooledScriptExecutor executor,
-            List<BatchedRequest<RoutedCall, Object>> requests,
-            Optional<ReplicaAcknowledgement> replicas) {
+    ScriptBatch(PooledScriptExecutor executor, RedisConnection connection, ReplicaAcknowledgement replicas) {
         this.executor = executor;
-        this.requests = requests;
-        this.deadline = BatchedRequest.latestDeadline(requests);
+        this.connection = connection;
         this.replicas = replicas;
     }
 
-    /** The latest deadline of the requests. */
-    Deadline deadline() {
-        return deadline;
+    /** The approximate size of a call on the connection. */
+    static int bytes(Script.Call call) {
+        int text = call.route() == Route.IMPORTER ? call.script().text().length : 0;
+        return COMMAND_BYTES + text + bytes(call.keys()) + bytes(call.arguments());
     }
 
-    /** Puts the scripts into the buffer of the connection, except those whose deadline has passed. */
-    void write(RedisConnection connection) {
-        connection.setDeadline(deadline);
-        for (BatchedRequest<RoutedCall, Object> request : requests) {
-            if (request.claim()) {
-                Script.Call call = request.content().call();
-                if (request.content().route() == Route.IMPORTER) {
-                    connection.send(new CommandArguments(Command.ASKING));
-                    connection.send(call.byText());
-                } else {
-                    connection.send(executor.command(call));
-                }
-                written.add(request);
-            }
+    private static int bytes(List<String> arguments) {
+        int sum = 0;
+        for (String argument : arguments) {
+            sum += argument.getBytes(UTF_8).length + BYTES_AROUND_AN_ARGUMENT;
         }
+        return sum;
     }
 
     /**
-     * Reads the replies, and completes each request as soon as its result is known.
+     * Sends the scripts, and completes each request as soon as its result is known.
      *
+     * @param deadline the latest deadline of the requests
      * @throws LockBackendException also after all scripts have a result, if one of them failed by an error that concerns the
      *     server: the connection must not be used again
      */
-    void read(RedisConnection connection) {
-        for (List<BatchedRequest<RoutedCall, Object>> notCached = readReplies(connection, written);
-                !notCached.isEmpty(); ) {
-            notCached = readReplies(connection, sendAgain(connection, notCached));
+    void run(List<BatchedRequest<Script.Call, Object>> requests, Deadline deadline) {
+        connection.setDeadline(deadline);
+        for (List<BatchedRequest<Script.Call, Object>> sent = send(requests); !sent.isEmpty(); ) {
+            sent = sendAgain(readReplies(sent));
         }
-        awaitReplicas(connection);
+        awaitReplicas(deadline);
         if (serverError.isPresent()) {
             throw serverError.get();
         }
     }
 
+    /** Puts the scripts into the buffer of the connection, except those whose deadline has passed. */
+    private List<BatchedRequest<Script.Call, Object>> send(List<BatchedRequest<Script.Call, Object>> requests) {
+        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>();
+        for (BatchedRequest<Script.Call, Object> request : requests) {
+            if (request.claim()) {
+                Script.Call call = request.content();
+                if (call.route() == Route.IMPORTER) {
+                    connection.send(new CommandArguments(Command.ASKING));
+                    connection.send(call.byText());
+                } else {
+                    connection.send(executor.command(call));
+                }
+                sent.add(request);
+            }
+        }
+        return sent;
+    }
+
     /** Returns the requests whose script the server no longer had. They have not run. */
-    private List<BatchedRequest<RoutedCall, Object>> readReplies(
-            RedisConnection connection, List<BatchedRequest<RoutedCall, Object>> sent) {
-        List<BatchedRequest<RoutedCall, Object>> notCached = new ArrayList<>();
-        for (BatchedRequest<RoutedCall, Object> request : sent) {
+    private List<BatchedRequest<Script.Call, Object>> readReplies(List<BatchedRequest<Script.Call, Object>> sent) {
+        List<BatchedRequest<Script.Call, Object>> notCached = new ArrayList<>();
+        for (BatchedRequest<Script.Call, Object> request : sent) {
             try {
                 answered(
                         request,
-                        request.content().route() == Route.IMPORTER
-                                ? receiveAfterAsking(connection)
-                                : connection.receive());
+                        request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive());
             } catch (JedisNoScriptException e) {
                 notCached.add(request);
             } catch (JedisDataException e) {
@@ -110,7 +120,7 @@ final class ScriptBatch {
     }
 
     /** Reads both replies. If the server refused ASKING and therefore redirects the script, the refusal is the error. */
-    private static Object receiveAfterAsking(RedisConnection connection) {
+    private Object receiveAfterAsking() {
         try {
             Object unused = connection.receive();
         } catch (JedisDataException refusal) {
@@ -126,8 +136,8 @@ final class ScriptBatch {
         return connection.receive();
     }
 
-    private void answered(BatchedRequest<RoutedCall, Object> request, Object reply) {
-        if (replicas.isPresent() && request.content().call().script().isLease(reply)) {
+    private void answered(BatchedRequest<Script.Call, Object> request, Object reply) {
+        if (replicas.count() > 0 && request.content().script().isLease(reply)) {
             unacknowledged.put(request, reply);
         } else {
             request.answered(reply);
@@ -135,12 +145,11 @@ final class ScriptBatch {
     }
 
     /** Sends the text of each script once, which puts it into the cache for the following requests. */
-    private List<BatchedRequest<RoutedCall, Object>> sendAgain(
-            RedisConnection connection, List<BatchedRequest<RoutedCall, Object>> notCached) {
+    private List<BatchedRequest<Script.Call, Object>> sendAgain(List<BatchedRequest<Script.Call, Object>> notCached) {
         Set<Script> sentAsText = new HashSet<>();
-        List<BatchedRequest<RoutedCall, Object>> sent = new ArrayList<>();
-        for (BatchedRequest<RoutedCall, Object> request : notCached) {
-            Script.Call call = request.content().call();
+        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>();
+        for (BatchedRequest<Script.Call, Object> request : notCached) {
+            Script.Call call = request.content();
             if (request.deadline().hasPassed()) {
                 request.failed(RequestFailures.noTimeLeft(executor.place()));
             } else {
@@ -151,12 +160,12 @@ final class ScriptBatch {
         return sent;
     }
 
-    private void awaitReplicas(RedisConnection connection) {
+    private void awaitReplicas(Deadline deadline) {
         if (unacknowledged.isEmpty()) {
             return;
         }
         try {
-            replicas.orElseThrow().await(connection, deadline, executor.place());
+            replicas.await(connection, deadline, executor.place());
             unacknowledged.forEach(BatchedRequest::answered);
         } catch (LockBackendException e) {
             unacknowledged.keySet().forEach(request -> request.failed(e));

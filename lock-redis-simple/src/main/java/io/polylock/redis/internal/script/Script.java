@@ -23,12 +23,32 @@ public final class Script {
     private final byte[] digest;
     private final Predicate<Object> leaseReply;
 
+    /** The role of a server for the keys of a call. */
+    public enum Route {
+        /** The server has the keys. */
+        OWNER,
+        /**
+         * The server imports the slot of the keys, and accepts only the command after an ASKING. The script is sent as text, because
+         * a failed EVALSHA would use up the ASKING.
+         */
+        IMPORTER
+    }
+
     /**
      * A script with its keys and arguments.
      *
      * @param requiredKeys the number of keys that the script needs; it also works without the following ones
      */
-    public record Call(Script script, List<String> keys, int requiredKeys, List<String> arguments) {
+    public record Call(Script script, List<String> keys, int requiredKeys, List<String> arguments, Route route) {
+
+        Call(Script script, List<String> keys, int requiredKeys, List<String> arguments) {
+            this(script, keys, requiredKeys, arguments, Route.OWNER);
+        }
+
+        /** The same call for the node of a cluster that imports its slot. */
+        public Call toImporter() {
+            return new Call(script, keys, requiredKeys, arguments, Route.IMPORTER);
+        }
 
         /** The short form, for a server that has the script in its cache. */
         public CommandArguments byDigest() {
@@ -44,7 +64,7 @@ public final class Script {
         public Call withoutOptionalKey() {
             return keys.size() == requiredKeys
                     ? this
-                    : new Call(script, keys.subList(0, keys.size() - 1), requiredKeys, arguments);
+                    : new Call(script, keys.subList(0, keys.size() - 1), requiredKeys, arguments, route);
         }
 
         private CommandArguments command(Command command, byte[] textOrDigest) {

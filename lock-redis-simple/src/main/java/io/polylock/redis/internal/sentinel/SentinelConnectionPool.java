@@ -40,8 +40,8 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     private final Map<RedisConnection, Server> borrowed = new ConcurrentHashMap<>();
 
-    @GuardedBy("this")
-    private Optional<Server> current = Optional.empty();
+    /** Only a thread in the monitor changes it. */
+    private volatile Optional<Server> current = Optional.empty();
 
     @GuardedBy("this")
     private boolean closed;
@@ -66,7 +66,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
-        current().ifPresent(this::suspectAfterLostContact);
+        current.ifPresent(this::suspectAfterLostContact);
         Server server = server(locator.master(deadline));
         try {
             return borrow(server, deadline);
@@ -121,7 +121,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
 
     @Override
     public void failIfServerExpectsTls(Deadline deadline) {
-        current().ifPresent(each -> each.pool.failIfServerExpectsTls(deadline));
+        current.ifPresent(each -> each.pool.failIfServerExpectsTls(deadline));
     }
 
     @Override
@@ -148,8 +148,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
                 throw RedisErrors.noConnection(place(), new IOException(server.address + " is a replica"));
             }
             server.verified.set(true);
-            if (current()
-                    .filter(server::equals)
+            if (current.filter(server::equals)
                     .isEmpty()) { // it may have been replaced before this connection was added
                 throw RedisErrors.noConnection(place(), new IOException(server.address + " is no longer the master"));
             }
@@ -184,10 +183,6 @@ public final class SentinelConnectionPool implements ConnectionPool {
         }
     }
 
-    private synchronized Optional<Server> current() {
-        return current;
-    }
-
     private synchronized Server server(Host found) {
         Host master =
                 locator.known().map(Sentinel.Master::server).orElse(found); // may have changed since the caller read it
@@ -201,11 +196,11 @@ public final class SentinelConnectionPool implements ConnectionPool {
     }
 
     private synchronized void replaceUnless(Host master) {
-        if (current.isPresent() && !current.get().address.equals(master)) {
-            current.get().pool.close();
+        current.filter(server -> !server.address.equals(master)).ifPresent(former -> {
+            current = Optional.empty(); // first, because a request adds its connection before it looks here
+            former.pool.close();
             borrowed.keySet().forEach(RedisConnection::abort);
-            current = Optional.empty();
-        }
+        });
     }
 
     /** Returns whether the failure to connect may mean that another server is the master now. */

@@ -8,13 +8,7 @@ import redis.clients.jedis.UnifiedJedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /** Subscribes through the public methods of a Jedis client. The client's own timeouts limit the time for connecting. */
-public final class JedisSubscriberTransport implements SubscriberTransport {
-
-    private final UnifiedJedis client;
-
-    public JedisSubscriberTransport(UnifiedJedis client) {
-        this.client = client;
-    }
+public record JedisSubscriberTransport(UnifiedJedis client) implements SubscriberTransport {
 
     @Override
     public void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort) {

@@ -65,6 +65,10 @@ public record SignalContext(
         };
     }
 
+    public long nanoTime() {
+        return threads.clock().nanoTime();
+    }
+
     private Executor tasks() {
         return threads.pool("signal-tasks", 1);
     }

@@ -84,15 +84,12 @@ public final class SubscriberConnection implements SignalSubscriber {
         if (closed) {
             throw new IllegalStateException("the connection for release signals is closed");
         }
-        if (current.isEmpty()) {
-            connect();
-        }
-        Subscription subscription = current.orElseThrow();
+        Subscription subscription = current.orElseGet(this::connect);
         subscription.startChecks();
         return subscription;
     }
 
-    private synchronized void connect() {
+    private synchronized Subscription connect() {
         Subscription subscription = new Subscription();
         context.after(context.timeouts().answer(), () -> {
             if (!subscription.confirmed.isDone()) {
@@ -101,6 +98,7 @@ public final class SubscriberConnection implements SignalSubscriber {
         });
         context.startReader(() -> receive(subscription));
         current = Optional.of(subscription); // last, so that the next call tries again if no thread could be started
+        return subscription;
     }
 
     private void receive(Subscription subscription) {
@@ -172,32 +170,28 @@ public final class SubscriberConnection implements SignalSubscriber {
         return !closed && current.filter(subscription::equals).isPresent();
     }
 
-    private long nanoTime() {
-        return context.threads().clock().nanoTime();
-    }
-
-    /** One connection, from the attempt to open it until its end. */
+    /** One connection, from the attempt to open it until its end. Inside its monitor, no thread enters that of the subscriber. */
     private final class Subscription extends JedisPubSub {
 
         private final CompletableFuture<Void> confirmed = new CompletableFuture<>();
         private final CompletableFuture<Runnable> abort = new CompletableFuture<>();
-        private volatile long lastTrafficNanos = nanoTime();
+        private volatile long lastTrafficNanos = context.nanoTime();
 
-        @GuardedBy("SubscriberConnection.this")
+        @GuardedBy("this")
         private boolean checked;
 
-        @GuardedBy("SubscriberConnection.this")
+        @GuardedBy("this")
         private boolean suspected;
 
-        @GuardedBy("SubscriberConnection.this")
+        @GuardedBy("this")
         private boolean awaitsAnswer;
 
-        @GuardedBy("SubscriberConnection.this")
+        @GuardedBy("this")
         private Scheduled nextCheck = () -> {};
 
         @Override
         public void onSubscribe(String name, int channels) {
-            lastTrafficNanos = nanoTime();
+            lastTrafficNanos = context.nanoTime();
             if (!isCurrent(this)) {
                 abort();
             } else if (confirmed.complete(null) && endGap()) {
@@ -210,7 +204,7 @@ public final class SubscriberConnection implements SignalSubscriber {
             if (lock.isEmpty()) {
                 return; // the message of a check, which is no answer to its SUBSCRIBE
             }
-            lastTrafficNanos = nanoTime();
+            lastTrafficNanos = context.nanoTime();
             if (isCurrent(this)) {
                 context.listener().released(lock);
             }
@@ -226,64 +220,55 @@ public final class SubscriberConnection implements SignalSubscriber {
         }
 
         /** Checks the connection until no call waits any more. */
-        void startChecks() {
-            synchronized (SubscriberConnection.this) {
-                if (!checked) {
-                    checkAfter(Duration.ZERO, this::check);
-                    checked = true;
-                }
+        synchronized void startChecks() {
+            if (!checked) {
+                checkAfter(Duration.ZERO, this::check);
+                checked = true;
             }
         }
 
         /** Checks the connection now, or after a check in progress, or when the next call waits. */
-        void suspect() {
-            synchronized (SubscriberConnection.this) {
-                suspected = true;
-                if (checked && !awaitsAnswer) {
-                    checkAfter(Duration.ZERO, this::check);
-                }
+        synchronized void suspect() {
+            suspected = true;
+            if (checked && !awaitsAnswer) {
+                checkAfter(Duration.ZERO, this::check);
             }
         }
 
-        void cancelCheck() {
-            synchronized (SubscriberConnection.this) {
-                nextCheck.cancel();
-            }
+        synchronized void cancelCheck() {
+            nextCheck.cancel();
         }
 
-        private void checkAfter(Duration pause, Runnable check) {
-            synchronized (SubscriberConnection.this) {
-                nextCheck.cancel();
-                nextCheck = context.after(pause, check);
-            }
+        private synchronized void checkAfter(Duration pause, Runnable check) {
+            nextCheck.cancel();
+            nextCheck = context.after(pause, check);
         }
 
         private void check() {
             long before = lastTrafficNanos;
-            synchronized (SubscriberConnection.this) {
-                Duration left =
-                        suspected ? Duration.ZERO : context.timeouts().idle().minusNanos(nanoTime() - before);
-                awaitsAnswer = false;
-                checked = isCurrent(this) && isNeeded();
-                if (!checked) {
-                    return;
-                }
-                if (left.toNanos() > 0 || !isConfirmed()) {
-                    checkAfter(left.toNanos() > 0 ? left : context.timeouts().answer(), this::check);
-                    return;
-                }
-                suspected = false;
-                awaitsAnswer = true;
+            if (!isCurrent(this) || !beginCheck(before)) {
+                return;
             }
             subscribeAgain(before);
             // Half of the time until the next check, so that other tasks of this thread get their turn.
-            if (isCurrent(this)
-                    && context.listener()
-                            .isUnsubscribed(
-                                    context.channel(),
-                                    Deadline.in(context.timeouts().answer().dividedBy(2)))) {
+            Deadline deadline = Deadline.in(context.timeouts().answer().dividedBy(2));
+            if (isCurrent(this) && context.listener().isUnsubscribed(context.channel(), deadline)) {
                 endSilent(this);
             }
+        }
+
+        /** Returns false if the check is not needed, or is postponed. */
+        private synchronized boolean beginCheck(long trafficNanos) {
+            Duration left =
+                    suspected ? Duration.ZERO : context.timeouts().idle().minusNanos(context.nanoTime() - trafficNanos);
+            checked = isNeeded();
+            awaitsAnswer = checked && left.toNanos() <= 0 && isConfirmed();
+            if (awaitsAnswer) {
+                suspected = false;
+            } else if (checked) {
+                checkAfter(left.toNanos() > 0 ? left : context.timeouts().answer(), this::check);
+            }
+            return awaitsAnswer;
         }
 
         /** Uses SUBSCRIBE instead of PING, because it needs no other permission and proves that the subscription still exists. */
