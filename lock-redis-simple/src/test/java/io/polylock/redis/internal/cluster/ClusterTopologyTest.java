@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redis.internal.cluster;
+
+import static io.polylock.redis.internal.cluster.ScriptedCluster.A;
+import static io.polylock.redis.internal.cluster.ScriptedCluster.B;
+import static io.polylock.redis.internal.cluster.ScriptedCluster.C;
+import static io.polylock.redis.internal.cluster.ScriptedCluster.LIMIT;
+import static io.polylock.redis.internal.cluster.ScriptedCluster.SLOT;
+import static io.polylock.redis.internal.cluster.ScriptedCluster.slots;
+import static io.polylock.servers.testing.TestRequests.failure;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.spi.BackendUrl.Host;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** How a backend learns the masters of a cluster, in virtual time. */
+class ClusterTopologyTest {
+
+    private final ScriptedCluster cluster = new ScriptedCluster();
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    void aSilentNodeLeavesTimeForTheOthers() {
+        cluster.silence(A);
+
+        assertThat(master()).isEqualTo(A);
+
+        assertThat(cluster.queries).containsExactly(A, B);
+        assertThat(cluster.millis()).isEqualTo(500);
+    }
+
+    @Test
+    void aRequestIsNotAppliedIfNoNodeHasEverAnswered() {
+        cluster.silence(A, B, C);
+
+        assertThat(failure(this::master).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    }
+
+    @Test
+    void keepsTheKnownMasterIfNoNodeAnswersAndAsksTheSuspectedOneLast() {
+        cluster.connect();
+        cluster.silence(A, B, C);
+        cluster.topology.suspect(A);
+
+        assertThat(cluster.await(
+                        () -> cluster.topology.master(SLOT, cluster.threads.deadlineIn(Duration.ofMillis(400)))))
+                .isEqualTo(A);
+
+        assertThat(cluster.queries).containsExactly(B, C, A);
+    }
+
+    @Test
+    void followsAnotherClusterOnlyIfMostHostsOfTheUrlReportIt() {
+        cluster.connect();
+        cluster.report(slots("other", B), B);
+        cluster.topology.suspect(A);
+        assertThat(master()).isEqualTo(A);
+
+        cluster.clock.advance(Duration.ofMillis(100));
+        cluster.report(slots("other", B), C);
+        cluster.topology.suspect(A);
+        assertThat(master()).isEqualTo(B);
+    }
+
+    @Test
+    void findsAReplicaThatReportsItsPromotionWithinASecond() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", B), B);
+
+        cluster.clock.advance(Duration.ofSeconds(1));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
+    void doesNotBelieveAReplicaThatNamesAnotherMaster() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", C, B), B);
+
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        assertThat(cluster.queries).containsExactly(B, B, B);
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
+    }
+
+    @Test
+    void asksTheMasterForANewReplicaAndThenTheReplica() {
+        cluster.connect();
+        cluster.report(slots("", A, B), A, B, C);
+
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        assertThat(cluster.queries).containsExactly(A, B);
+    }
+
+    private Host master() {
+        return cluster.await(() -> cluster.topology.master(SLOT, cluster.threads.deadlineIn(LIMIT)));
+    }
+}
