@@ -4,7 +4,21 @@ package io.polylock.redisson;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.SharedRenewals;
-import io.polylock.redisson.ScriptQueues.Kind;
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.client.ScriptCall;
+import io.polylock.redisson.internal.client.SentinelQuery;
+import io.polylock.redisson.internal.config.OwnedRedissonClient;
+import io.polylock.redisson.internal.config.RedissonVersion;
+import io.polylock.redisson.internal.execution.EvictionCheck;
+import io.polylock.redisson.internal.execution.ReplicaAcknowledgement;
+import io.polylock.redisson.internal.execution.ScriptExecutor;
+import io.polylock.redisson.internal.execution.ScriptQueues;
+import io.polylock.redisson.internal.execution.ScriptQueues.Kind;
+import io.polylock.redisson.internal.execution.SentinelCheck;
+import io.polylock.redisson.internal.script.ReadScripts;
+import io.polylock.redisson.internal.script.ReplyParser;
+import io.polylock.redisson.internal.script.ScriptCalls;
+import io.polylock.redisson.internal.signal.RedissonReleaseSignals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
@@ -82,7 +96,7 @@ public final class RedissonLockBackend implements LockBackend {
         this.calls = new ScriptCalls(internals, retention);
         this.parser = new ReplyParser(name);
         this.signals = new RedissonReleaseSignals(internals, calls, executor, threads);
-        features.add(new FencingAndHandover());
+        features.add((Fencing & Handover) this::handOver);
         features.add(new Async());
         features.add(ReadLeases.of(
                 this, request -> queues.run(Kind.ACQUIRE, request, () -> calls.holdBackReaders(request))));
@@ -152,10 +166,14 @@ public final class RedissonLockBackend implements LockBackend {
         evictionCheck.start(call.lockKey());
         Acquisition acquisition = parser.acquisition(reply, request.name());
         if (request.isRead() && acquisition instanceof Acquisition.Granted) {
-            signals.publishSeparately(
-                    request.name()); // the reply does not tell whether the grant has started the group
+            // the reply does not tell whether the grant has started the group
+            signals.publishSeparately(request.name());
         }
         return acquisition;
+    }
+
+    private Acquisition handOver(OwnerToken giver, LockRequest heir) {
+        return parser.acquisition(queues.run(Kind.HAND_OVER, heir, () -> calls.handOver(giver, heir)), heir.name());
     }
 
     @Override
@@ -225,15 +243,6 @@ public final class RedissonLockBackend implements LockBackend {
             return queues.submit(Kind.RELEASE, request, () -> calls.release(request))
                     .whenComplete((reply, failure) -> endRelease.accept(failure == null ? reply : ReplyValues.NOTHING))
                     .thenApply(reply -> releasedOwnership(request, reply));
-        }
-    }
-
-    private final class FencingAndHandover implements Fencing, Handover {
-
-        @Override
-        public Acquisition handOver(OwnerToken giver, LockRequest heir) {
-            Object reply = queues.run(Kind.HAND_OVER, heir, () -> calls.handOver(giver, heir));
-            return parser.acquisition(reply, heir.name());
         }
     }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.redisson.internal.config.OwnedRedissonClient;
+import io.polylock.redisson.internal.config.RedissonUrl;
+import io.polylock.redisson.internal.config.RedissonVersion;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;

@@ -6,6 +6,7 @@ import static io.polylock.servers.testing.TestRequests.granted;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.JedisClients;
 import io.polylock.spi.Handover;

@@ -16,6 +16,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;

@@ -6,6 +6,9 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.script.RedissonKeys;
+import io.polylock.redisson.internal.signal.ReleaseChannel;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.LockName;

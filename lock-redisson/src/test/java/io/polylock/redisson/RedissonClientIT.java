@@ -13,6 +13,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.RedisUser;

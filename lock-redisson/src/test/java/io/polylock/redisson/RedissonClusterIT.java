@@ -7,6 +7,8 @@ import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.HastyRequests;

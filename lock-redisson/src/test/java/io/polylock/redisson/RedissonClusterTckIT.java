@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.spi.LockBackend;

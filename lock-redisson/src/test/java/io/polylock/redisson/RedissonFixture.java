@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisBackendUnderTest;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestManagers;

@@ -6,6 +6,7 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.BatchRenewal;

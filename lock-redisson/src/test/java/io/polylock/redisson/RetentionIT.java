@@ -5,6 +5,7 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisFaults;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;

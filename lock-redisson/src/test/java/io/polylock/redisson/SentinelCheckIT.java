@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;

@@ -181,12 +181,12 @@ class ArchitectureTest {
 
         assertThat(users)
                 .containsOnly(
-                        "io.polylock.redisson.BrokenConnections",
-                        "io.polylock.redisson.HandshakeMonitor",
-                        "io.polylock.redisson.RedissonInternals",
-                        "io.polylock.redisson.RememberedMaster",
-                        "io.polylock.redisson.SentinelQuery",
-                        "io.polylock.redisson.ServerAddresses",
+                        "io.polylock.redisson.internal.client.BrokenConnections",
+                        "io.polylock.redisson.internal.client.RedissonInternals",
+                        "io.polylock.redisson.internal.client.RememberedMaster",
+                        "io.polylock.redisson.internal.client.SentinelQuery",
+                        "io.polylock.redisson.internal.config.HandshakeMonitor",
+                        "io.polylock.redisson.internal.config.ServerAddresses",
                         "io.polylock.spring.internal.store.RedissonOfApplication");
     }
 

@@ -4,7 +4,6 @@ package io.polylock.redis.internal.script;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.Retention;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -50,11 +49,6 @@ public record RedisKeys(String prefix, Retention retention) {
     /** The key of the list of backends that wait for a lock. */
     public static String waitingList(String lockKey) {
         return Slots.companion(WAITING_MARK, lockKey);
-    }
-
-    /** The lock key, its companion key and the key of its waiting list. */
-    static List<String> all(String lockKey) {
-        return List.of(lockKey, companion(lockKey), waitingList(lockKey));
     }
 
     /** The name of the lock with a key, or empty if no lock can have that key. */

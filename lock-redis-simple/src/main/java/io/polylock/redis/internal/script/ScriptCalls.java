@@ -188,7 +188,8 @@ public final class ScriptCalls {
     }
 
     private List<String> allKeys(LockName name) {
-        return RedisKeys.all(keys.lock(name));
+        String lock = keys.lock(name);
+        return List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock));
     }
 
     private static String ttl(LockRequest request) {

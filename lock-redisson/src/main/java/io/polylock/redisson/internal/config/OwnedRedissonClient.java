@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.config;
+
+import io.polylock.internal.support.DaemonThreads;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.client.DefaultNettyHook;
+import org.redisson.config.Config;
+
+/**
+ * A Redisson client that the backend has created. It does not keep the JVM alive: its threads are daemons, except for the timer
+ * thread, which Redisson creates itself. So the backend closes the client when only that thread is left.
+ */
+public final class OwnedRedissonClient implements AutoCloseable {
+
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
+    private static final String TIMER_THREAD = "redisson-timer";
+    private static final String AFTER_MAIN_THREAD = "DestroyJavaVM";
+
+    /** Not a pool of {@link BackendThreads}, because Redisson's configuration takes only an {@code ExecutorService}. */
+    private final ExecutorService threads =
+            Executors.newCachedThreadPool(task -> DaemonThreads.create("polylock-redisson", task));
+
+    private final RedissonClient client;
+
+    public OwnedRedissonClient(Config config) {
+        config.setExecutor(threads).setNettyExecutor(threads);
+        if (config.getNettyHook() instanceof DefaultNettyHook) { // not if the configuration file names another one
+            config.setNettyHook(new HandshakeMonitor());
+        }
+        this.client = Redisson.create(config);
+    }
+
+    public RedissonClient client() {
+        return client;
+    }
+
+    @Override
+    public void close() {
+
+        try {
+            client.shutdown();
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    /** Closes the client when the application has ended, unless the threads of its backend are closed before. */
+    public void closeAfterMain(BackendThreads backendThreads) {
+        backendThreads.after(CHECK_INTERVAL, () -> {
+            if (!isOnlyTheTimerLeft() || !backendThreads.tryCleanUp("close", this::close)) {
+                closeAfterMain(backendThreads);
+            }
+        });
+    }
+
+    private static boolean isOnlyTheTimerLeft() {
+        ThreadGroup all = Thread.currentThread().getThreadGroup();
+        while (all.getParent() != null) {
+            all = all.getParent();
+        }
+        Thread[] threads = new Thread[2 * all.activeCount() + 16];
+        int found = all.enumerate(threads);
+        boolean hasMainEnded = false;
+        for (int i = 0; i < found; i++) {
+            String name = threads[i].getName();
+            hasMainEnded |= name.equals(AFTER_MAIN_THREAD);
+            if (!threads[i].isDaemon() && !name.startsWith(TIMER_THREAD) && !name.equals(AFTER_MAIN_THREAD)) {
+                return false;
+            }
+        }
+        return hasMainEnded;
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.config;
+
+import java.util.stream.Stream;
+import org.redisson.config.BaseConfig;
+import org.redisson.config.ClusterServersConfig;
+import org.redisson.config.Config;
+import org.redisson.config.ConfigSupport;
+import org.redisson.config.MasterSlaveServersConfig;
+import org.redisson.config.ReplicatedServersConfig;
+import org.redisson.config.SentinelServersConfig;
+import org.redisson.config.SingleServerConfig;
+import org.redisson.misc.RedisURI;
+
+/** Checks the server addresses in a configuration of Redisson, for every topology. */
+final class ServerAddresses {
+
+    private ServerAddresses() {}
+
+    /**
+     * True if Redisson can parse all addresses. Otherwise it would fail when it connects, and its message could quote a part of
+     * the password as the port.
+     */
+    static boolean areReadable(Config config) {
+        return of(ConfigSupport.getConfig(config)).allMatch(ServerAddresses::isReadable);
+    }
+
+    private static Stream<String> of(BaseConfig<?> servers) {
+        if (servers instanceof SingleServerConfig single) {
+            return Stream.of(single.getAddress());
+        }
+        if (servers instanceof SentinelServersConfig sentinels) {
+            return sentinels.getSentinelAddresses().stream();
+        }
+        if (servers instanceof ClusterServersConfig cluster) {
+            return cluster.getNodeAddresses().stream();
+        }
+        if (servers instanceof ReplicatedServersConfig replicated) {
+            return replicated.getNodeAddresses().stream();
+        }
+        return servers instanceof MasterSlaveServersConfig known
+                ? Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream())
+                : Stream.empty();
+    }
+
+    private static boolean isReadable(String text) {
+        try {
+            RedisURI address = new RedisURI(text);
+            return text.indexOf('@') < 0 || address.getPassword() != null;
+        } catch (RuntimeException e) { // not passed on, because it quotes the address, which may contain a password
+            return false;
+        }
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.execution;
+
+import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.redis.EvictionWarning;
+import io.polylock.redisson.internal.client.RedissonInternals;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Asks each master once whether it may evict locks. No request waits for the answer. Thread-safe. */
+public final class EvictionCheck {
+
+    private final RedissonInternals internals;
+    private final String place;
+    private final Set<InetSocketAddress> asked = ConcurrentHashMap.newKeySet();
+    private final EvictionWarning warning = new EvictionWarning();
+
+    public EvictionCheck(RedissonInternals internals, String place) {
+        this.internals = internals;
+        this.place = place;
+    }
+
+    /** Asks the master of a key for its policy, unless it has been asked. A master that does not tell causes no warning. */
+    public void start(String key) {
+        try {
+            if (internals.masterAddress(key).filter(asked::add).isPresent()) {
+                internals.memoryInfo(key).thenAccept(info -> warning.check(place, info));
+            }
+        } catch (RuntimeException e) {
+            SafeLog.log(Level.DEBUG, "the eviction policy could not be read", e);
+        }
+    }
+}

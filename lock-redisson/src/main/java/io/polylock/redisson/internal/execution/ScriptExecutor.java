@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.execution;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.redisson.internal.client.BrokenConnections;
+import io.polylock.redisson.internal.client.RedissonErrors;
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.client.RedissonInternals.Sent;
+import io.polylock.redisson.internal.client.ScriptCall;
+import io.polylock.redisson.internal.client.ScriptRequest;
+import io.polylock.redisson.internal.client.SendGuard;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Runs scripts through a Redisson client. A request that was written to a connection is never sent again, unless the server has
+ * answered that it did nothing. Thread-safe.
+ *
+ * <ol>
+ *   <li>Connects, if the client is not connected yet.
+ *   <li>Sends the digest of the script.
+ *   <li>Sends the text of the script, if the server does not know the digest.
+ *   <li>Sends the digest again, if the network thread of the connection was too busy to write the request. Redisson may give up
+ *       long before the deadline then.
+ *   <li>Converts a failure to a {@link LockBackendException}. A request that the {@link SendGuard} withdraws is not applied.
+ * </ol>
+ */
+public final class ScriptExecutor implements AutoCloseable {
+
+    private static final int LARGEST_BATCH = 500;
+
+    /** Few, because a request that cannot be written although the network threads are free has a connection that is down. */
+    private static final int MOST_REPEATS = 3;
+
+    /** The time that a repeated request needs, so that Redisson can still report that it was not written either. */
+    private static final Duration LEAST_TIME = RedissonInternals.TIMER_DELAY.multipliedBy(2);
+
+    /** Limits the new connections to an address that keeps leading to a replica. */
+    private static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(1);
+
+    private final RedissonInternals internals;
+    private final BackendThreads threads;
+    private final LazyConnector connector;
+    private final String place;
+
+    @GuardedBy("this")
+    private Deadline nextReconnect = Deadline.in(Duration.ZERO);
+
+    /**
+     * Sends nothing yet.
+     *
+     * @param place the address of the server, for messages
+     */
+    public ScriptExecutor(RedissonInternals internals, BackendThreads threads, String place) {
+        this.internals = internals;
+        this.threads = threads;
+        this.place = place;
+        this.connector = new LazyConnector(internals, threads, place);
+    }
+
+    public String place() {
+        return place;
+    }
+
+    /** Returns the reply of a script, or {@link ReplyValues#NOTHING} for a null. */
+    public Object run(ScriptCall call, Deadline deadline) {
+        connect(deadline);
+        return onReply(internals.sendDigest(new ScriptRequest(call, deadline))).finish();
+    }
+
+    /**
+     * Runs several scripts in few requests. If there are several masters, each script is a request of its own, because a batch goes to
+     * one master.
+     */
+    public List<Object> runBatched(List<ScriptCall> calls, Deadline deadline) {
+        connect(deadline);
+        List<ScriptRequest> requests =
+                calls.stream().map(call -> new ScriptRequest(call, deadline)).toList();
+        List<Sent> sent = new ArrayList<>(calls.size());
+        for (int from = 0; from < calls.size(); from += LARGEST_BATCH) {
+            List<ScriptRequest> part = requests.subList(from, Math.min(calls.size(), from + LARGEST_BATCH));
+            sent.addAll(
+                    internals.isOneServer()
+                            ? internals.sendDigests(
+                                    part, deadline.minus(RedissonInternals.TIMER_DELAY), Optional.empty())
+                            : part.stream().map(internals::sendDigest).toList());
+        }
+        // all repetitions are sent before the first of them is awaited
+        List<Progress> results =
+                sent.stream().map(each -> onReply(each).next().get()).toList();
+        return results.stream().map(Progress::finish).toList();
+    }
+
+    /**
+     * The address of the master of a key. Empty for one server, and before the first connection, which Redisson would make on this
+     * thread.
+     */
+    public String masterOf(Supplier<String> key) {
+        return !internals.isOneServer() && connector.isConnected()
+                ? internals.masterAddress(key.get()).map(Object::toString).orElse("")
+                : "";
+    }
+
+    /** The failure of a request whose deadline has passed in a queue. */
+    LockBackendException notSentInTime() {
+        TimeoutException timeout = new TimeoutException();
+        return connector.isConnected() ? RedissonErrors.noFreeConnection(place, timeout) : connector.tooLate(timeout);
+    }
+
+    /** Connects, unless the client is connected. */
+    public void connect(Deadline deadline) {
+        requireOpen();
+        try {
+            if (internals.isShutDown()) {
+                throw RedissonErrors.shutDown(place);
+            }
+            if (deadline.hasPassed()) {
+                throw RequestFailures.noTimeLeft(place);
+            }
+            connector.await(deadline);
+        } catch (LockBackendException e) {
+            if (e.outcome() == Outcome.REFUSED) {
+                requireOpen(); // Closing the backend may have shut down its own client meanwhile.
+            }
+            throw e;
+        }
+    }
+
+    /** Waits for a result of the client. */
+    public Object await(Future<?> future, Deadline deadline) {
+        try {
+            return ReplyValues.orNothing(future.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException | CancellationException e) {
+            throw !internals.isCluster() && RedissonErrors.isMoved(e)
+                    ? RedissonErrors.clusterNode(place)
+                    : RedissonErrors.of(place, e);
+        } catch (TimeoutException e) {
+            future.cancel(false);
+            throw RedissonErrors.noAnswer(place, e);
+        } catch (InterruptedException e) {
+            future.cancel(false);
+            throw RedissonErrors.interrupted(place, e);
+        }
+    }
+
+    public void requireOpen() {
+        if (threads.isClosed()) {
+            throw new IllegalStateException("the backend of " + place + " is closed");
+        }
+    }
+
+    /** Closes the threads of the backend, and refuses further requests. */
+    @Override
+    public void close() {
+        threads.close();
+        connector.close();
+    }
+
+    private Progress.Waiting onReply(Sent sent) {
+        return onReply(sent, (last, reply) -> new Progress.Done(reply));
+    }
+
+    /**
+     * Continues a request with its reply.
+     *
+     * @param next gets the attempt that was answered, which may be a repetition, and the reply
+     */
+    Progress.Waiting onReply(Sent sent, BiFunction<Sent, Object, Progress> next) {
+        return onReply(sent, 0, next);
+    }
+
+    private Progress.Waiting onReply(Sent sent, int repeats, BiFunction<Sent, Object, Progress> next) {
+        return new Progress.Waiting(sent.reply(), () -> {
+            Object reply;
+            try {
+                reply = reply(sent);
+            } catch (LockBackendException e) {
+                Optional<Sent> again = repeats < MOST_REPEATS ? repeat(e, sent.request()) : Optional.empty();
+                return onReply(again.orElseThrow(() -> e), repeats + 1, next);
+            }
+            return next.apply(sent, reply);
+        });
+    }
+
+    /** Sends a script again if the server has certainly not run it. Returns empty if the failure is final. */
+    private Optional<Sent> repeat(LockBackendException failure, ScriptRequest request) {
+        if (RedissonErrors.isUnknownScript(failure)) {
+            return Optional.of(internals.sendText(request));
+        }
+        return RedissonErrors.isUnwritten(failure.getCause()) && canWriteAgain(request)
+                ? Optional.of(internals.sendDigest(request))
+                : Optional.empty();
+    }
+
+    /** Waits until the network threads are free. Returns false if too little time is left then. */
+    private boolean canWriteAgain(ScriptRequest request) {
+        Deadline latest = request.deadline().plus(LEAST_TIME.negated());
+        return tryClose(request, BrokenConnections::closeBlocked, latest)
+                && !latest.hasPassed()
+                && !internals.isShutDown();
+    }
+
+    /** Waits for the reply to one attempt. */
+    Object reply(Sent sent) {
+        Deadline deadline = sent.request().deadline();
+        try {
+            return await(sent.reply(), deadline);
+        } catch (LockBackendException e) {
+            boolean withdrawn = sent.guard().withdraw();
+            if (RedissonErrors.isMissingAnswer(e)) {
+                sent.onMissingAnswer().run();
+            } else if (RedissonErrors.isFromReplica(e) && mayReconnect()) {
+                // waits, because the next request would take a connection before it is closed
+                tryClose(sent.request(), BrokenConnections::closeIdle, deadline);
+            }
+            if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
+                throw e;
+            }
+            throw threads.isClosed() ? RedissonErrors.closedBeforeSending(place, e) : RedissonErrors.notSent(place, e);
+        }
+    }
+
+    private synchronized boolean mayReconnect() {
+        if (!nextReconnect.hasPassed()) {
+            return false;
+        }
+        nextReconnect = Deadline.in(RECONNECT_INTERVAL);
+        return true;
+    }
+
+    /** Closes connections to the master of a request that has failed. Returns false if that has not ended by the deadline. */
+    private boolean tryClose(ScriptRequest request, Function<BrokenConnections, Future<?>> close, Deadline deadline) {
+        try {
+            Object unused =
+                    await(close.apply(internals.connections(request.call().lockKey())), deadline);
+            return true;
+        } catch (LockBackendException | RejectedExecutionException e) {
+            return false;
+        }
+    }
+}

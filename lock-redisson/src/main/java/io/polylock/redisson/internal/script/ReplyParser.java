@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.script;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.redis.LockReplies;
+import io.polylock.internal.support.redis.OneTimeLog;
+import io.polylock.internal.support.redis.ReaderGroups;
+import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.Holder;
+import io.polylock.spi.LockName;
+import io.polylock.spi.Ownership;
+import java.util.List;
+import java.util.Optional;
+
+/** Translates the replies that only the scripts of this backend have, and leaves the others to {@link LockReplies}. Thread-safe. */
+public final class ReplyParser {
+
+    private final String place;
+    private final OneTimeLog log = new OneTimeLog();
+
+    /** @param place the address of the server, for messages */
+    public ReplyParser(String place) {
+        this.place = place;
+    }
+
+    /** The reply of ACQUIRE or HAND_OVER. */
+    public Acquisition acquisition(Object reply, LockName name) {
+        if (reply.equals(LockReplies.FOREIGN_COMPANION)) {
+            throw new LockBackendException(
+                    Outcome.REFUSED,
+                    "the key for the fencing token of lock '" + name + "' on " + place
+                            + " holds a foreign value; nothing was changed");
+        }
+        if (reply instanceof List<?> foreign && foreign.size() == 1 && foreign.get(0) instanceof String type) {
+            throw new LockBackendException(
+                    Outcome.REFUSED,
+                    "the key of lock '" + name + "' on " + place + " holds a " + type
+                            + " that does not expire, so it is no lock; nothing was changed: give the lock another name");
+        }
+        return LockReplies.acquisition(reply, name, place);
+    }
+
+    /** The reply of RENEW. */
+    public Ownership ownership(Object reply) {
+        if (reply.equals(LockScripts.TAKEN_BY_READ_WRITE_LOCK)) {
+            log.warn("a lease on " + place
+                    + " is lost, because an RReadWriteLock of the same name has taken the lock: it does not respect"
+                    + " RLocks, so give it a name of its own");
+            return Ownership.OTHER_OWNER;
+        }
+        return LockReplies.ownership(reply, place);
+    }
+
+    /** The reply of RELEASE. */
+    public Ownership releasedOwnership(Object reply) {
+        if (reply.equals(LockScripts.HELD_UNSIGNALLED)) {
+            log.warn("releases of locks on " + place + " do not wake waiting clients, because this user may not publish"
+                    + " to channels of redisson_lock__channel:*");
+            return Ownership.HELD;
+        }
+        return receivers(reply) > 0 ? Ownership.HELD : ownership(reply);
+    }
+
+    /** The number of clients that received the signal of a RELEASE. Not positive if there was none, or nothing was released. */
+    public static long receivers(Object reply) {
+        return reply instanceof Long number ? number - 1 : 0;
+    }
+
+    /**
+     * The reply of INSPECT or REVOKE. An object that is no lock is shown as a holder without an owner, with the type of the
+     * object as its label.
+     */
+    public Optional<Holder> holder(Object reply, String name) {
+        if (reply.equals(ReplyValues.NOTHING)) {
+            return Optional.empty();
+        }
+        if (!(reply instanceof List<?> found
+                && found.size() == 5
+                && found.get(0) instanceof String type
+                && found.get(1) instanceof String owner
+                && found.get(2) instanceof Long millis
+                && found.get(3) instanceof String companion
+                && found.get(4) instanceof String entries)) {
+            throw RequestFailures.unexpected(place, reply);
+        }
+        Optional<String> label =
+                owner.isEmpty() ? Optional.of(foreignLabel(type)) : ReaderGroups.label(entries, millis);
+        return Optional.of(LockReplies.holder(name, owner, millis, companion, label));
+    }
+
+    private static String foreignLabel(String type) {
+        return type.equals("hash") ? "(no RLock, but another hash)" : "(no lock, but a " + type + ")";
+    }
+}

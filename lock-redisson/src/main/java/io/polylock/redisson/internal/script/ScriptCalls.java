@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.script;
+
+import io.polylock.internal.support.redis.LuaScript;
+import io.polylock.internal.support.redis.SharedRenewals;
+import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redisson.internal.client.ScriptCall;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.support.Retention;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Builds the {@link ScriptCall} of each operation: its keys and its arguments, with durations in milliseconds. */
+public final class ScriptCalls {
+
+    private static final LuaScript PROBE = LuaScript.of(SharedRenewals.PROBE);
+
+    private final RedissonInternals internals;
+    private final List<String> countReplicas;
+    private final List<String> countReplicasAtRelease;
+    private final Retention retention;
+    private final String retentionMillis;
+    private volatile boolean isOnMaster;
+
+    public ScriptCalls(RedissonInternals internals, Retention retention) {
+        this.retention = retention;
+        this.retentionMillis = Long.toString(retention.duration().toMillis());
+        this.internals = internals;
+        this.countReplicas = internals.checksReplicas() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
+        this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
+    }
+
+    public ScriptCall acquire(LockRequest request) {
+        return request.isRead()
+                ? signallingRead(ReadScripts.ACQUIRE, request, checksOfAcquire())
+                : call(LockScripts.ACQUIRE, request.name(), concat(grantArguments(request), checksOfAcquire()));
+    }
+
+    /** To be called when the server has answered an acquire request. */
+    public void masterConfirmed() {
+        isOnMaster = true;
+    }
+
+    private List<String> checksOfAcquire() {
+        return countReplicas.isEmpty() && !isOnMaster ? List.of(LockScripts.ON_MASTER) : countReplicas;
+    }
+
+    public ScriptCall handOver(OwnerToken giver, LockRequest heir) {
+        List<String> arguments = concat(grantArguments(heir), List.of(ownerField(giver)));
+        return call(LockScripts.HAND_OVER, heir.name(), concat(arguments, countReplicas));
+    }
+
+    public ScriptCall probe(List<LockRequest> locks) {
+        return new ScriptCall(
+                PROBE, locks.stream().map(lock -> internals.key(lock.name())).toList(), List.of());
+    }
+
+    /** Renews one reader, or exclusive leases with the same TTL. */
+    public ScriptCall renew(List<LockRequest> leases) {
+        List<String> keys = new ArrayList<>();
+        List<String> arguments = new ArrayList<>();
+        for (LockRequest lease : leases) {
+            String key = internals.key(lease.name());
+            keys.addAll(List.of(key, RedissonKeys.companion(key)));
+            arguments.add(lease.isRead() ? lease.owner().value() : ownerField(lease.owner()));
+        }
+        arguments.addAll(concat(List.of(ttlMillis(leases.get(0)), retentionMillis), countReplicas));
+        return new ScriptCall(leases.get(0).isRead() ? ReadScripts.RENEW : LockScripts.RENEW, keys, arguments);
+    }
+
+    public ScriptCall release(LockRequest request) {
+        if (request.isRead()) {
+            return signallingRead(ReadScripts.RELEASE, request, countReplicasAtRelease);
+        }
+        String key = internals.key(request.name());
+        List<String> arguments =
+                List.of(ownerField(request.owner()), publishCommand(key), RedissonKeys.channel(key), retentionMillis);
+        return call(LockScripts.RELEASE, key, concat(arguments, countReplicasAtRelease));
+    }
+
+    public ScriptCall holdBackReaders(LockRequest request) {
+        return call(
+                ReadScripts.HOLD_BACK, request.name(), List.of(request.owner().value(), ttlMillis(request)));
+    }
+
+    private ScriptCall signallingRead(LuaScript script, LockRequest request, List<String> count) {
+        String key = internals.key(request.name());
+        List<String> arguments = List.of(
+                request.owner().value(),
+                ttlMillis(request),
+                retentionMillis,
+                publishCommand(key),
+                RedissonKeys.channel(key));
+        return call(script, key, concat(arguments, count));
+    }
+
+    public static ScriptCall inspect(String lockKey) {
+        return call(LockScripts.INSPECT, lockKey, List.of());
+    }
+
+    public ScriptCall revoke(LockName name, String ownerHint) {
+        String key = internals.key(name);
+        return call(
+                LockScripts.REVOKE,
+                key,
+                List.of(publishCommand(key), RedissonKeys.channel(key), retentionMillis, ownerHint));
+    }
+
+    public ScriptCall checkChannel(LockName name) {
+        String command = internals.isSharded() ? "ssubscribe" : "subscribe";
+        return call(LockScripts.CHECK_CHANNEL, name, List.of(command, channel(name), RedissonKeys.channel("\3")));
+    }
+
+    /** Reads a page of locks from the master of a slot. Has a key that is not used, because some services refuse scripts without keys. */
+    public ScriptCall scan(int slot, String cursor, int limit) {
+        return new ScriptCall(
+                LockScripts.SCAN,
+                List.of(RedissonKeys.unusedKey(slot)),
+                List.of(cursor, RedissonKeys.COMPANIONS, Integer.toString(limit)));
+    }
+
+    /** True if the scripts cannot publish the release of a lock, because its channel is in another cluster slot. */
+    public boolean needsSeparateSignal(LockName name) {
+        return internals.isSharded() && RedissonKeys.isChannelInOtherSlot(internals.key(name));
+    }
+
+    public String channel(LockName name) {
+        return RedissonKeys.channel(internals.key(name));
+    }
+
+    /**
+     * The owner in the form of an {@code RLock}, {@code uuid:number}. The UUID is the owner token and not the client's id, so
+     * that a second attempt of the same client is another owner.
+     */
+    static String ownerField(OwnerToken owner) {
+        return new StringBuilder(owner.value())
+                .insert(20, '-')
+                .insert(16, '-')
+                .insert(12, '-')
+                .insert(8, '-')
+                .append(":0")
+                .toString();
+    }
+
+    private String publishCommand(String lockKey) {
+        if (!internals.isSharded()) {
+            return "publish";
+        }
+        return RedissonKeys.isChannelInOtherSlot(lockKey) ? "" : "spublish";
+    }
+
+    private List<String> grantArguments(LockRequest request) {
+        String companionTtl =
+                Long.toString(request.ttlMillis() + retention.duration().toMillis());
+        return List.of(ownerField(request.owner()), ttlMillis(request), request.label(), companionTtl);
+    }
+
+    private static List<String> concat(List<String> first, List<String> second) {
+        return second.isEmpty()
+                ? first
+                : Stream.concat(first.stream(), second.stream()).toList();
+    }
+
+    private static String ttlMillis(LockRequest request) {
+        return Long.toString(request.ttlMillis());
+    }
+
+    private ScriptCall call(LuaScript script, LockName name, List<String> arguments) {
+        return call(script, internals.key(name), arguments);
+    }
+
+    private static ScriptCall call(LuaScript script, String lockKey, List<String> arguments) {
+        return new ScriptCall(script, List.of(lockKey, RedissonKeys.companion(lockKey)), arguments);
+    }
+}
