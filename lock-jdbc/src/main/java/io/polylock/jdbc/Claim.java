@@ -7,10 +7,10 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.jdbc.ClaimRefusedException.Reason;
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.fence.FenceConnection;
 import io.polylock.jdbc.internal.fence.FenceTable;
 import io.polylock.jdbc.internal.fence.FenceTable.Holder;
 import io.polylock.jdbc.internal.fence.FenceTable.Row;
-import io.polylock.jdbc.internal.fence.TimedConnection;
 import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -66,7 +66,7 @@ public final class Claim {
             return holder.isPresent()
                     && Product.of(other).isPresent()
                     && FenceTable.of(other)
-                            .isOpen(new TimedConnection(other, Deadline.in(CHECK_TIME_LIMIT)), holder.get());
+                            .isOpen(new FenceConnection(other, Deadline.in(CHECK_TIME_LIMIT)), holder.get());
         } catch (SQLException e) {
             throw failed(e);
         }
@@ -83,7 +83,7 @@ public final class Claim {
         try {
             requireTransaction(connection);
             FenceTable table = FenceTable.of(connection);
-            TimedConnection timed = new TimedConnection(connection, Deadline.in(wait));
+            FenceConnection timed = new FenceConnection(connection, Deadline.in(wait));
             for (int from = 0; from < rows.size(); from += FenceTable.BATCH) {
                 make(table, timed, snapshot, rows.subList(from, Math.min(rows.size(), from + FenceTable.BATCH)));
             }
@@ -110,7 +110,7 @@ public final class Claim {
         }
     }
 
-    private void make(FenceTable table, TimedConnection connection, Snapshot snapshot, List<Row> batch) {
+    private void make(FenceTable table, FenceConnection connection, Snapshot snapshot, List<Row> batch) {
         try {
             if (snapshot == Snapshot.POSSIBLE && table.findsStaleSnapshot(connection, batch)) {
                 throw staleSnapshot();

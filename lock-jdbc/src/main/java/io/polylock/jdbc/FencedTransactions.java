@@ -3,6 +3,7 @@ package io.polylock.jdbc;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
+import io.polylock.spi.LockClock;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -65,12 +66,12 @@ public final class FencedTransactions {
     public <T extends @Nullable Object, X extends Exception> T call(
             DistributedLock lock, Duration wait, HandleCallback<T, X> callback) throws X, InterruptedException {
         Objects.requireNonNull(callback, "callback");
-        long startNanos = System.nanoTime();
+        long startNanos = LockClock.system().nanoTime();
         Lease lease = lock.acquire(wait);
         try {
             return jdbi.withHandle(handle -> withoutTransaction(handle).inTransaction(transaction -> {
-                Duration rest =
-                        Collections.max(List.of(Duration.ZERO, wait.minusNanos(System.nanoTime() - startNanos)));
+                Duration rest = Collections.max(List.of(
+                        Duration.ZERO, wait.minusNanos(LockClock.system().nanoTime() - startNanos)));
                 fence.claimFirst(transaction.getConnection(), rest, List.of(lease));
                 T result = callback.withHandle(transaction);
                 if (!lease.isHeld()) {

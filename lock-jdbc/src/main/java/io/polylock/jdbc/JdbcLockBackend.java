@@ -7,8 +7,8 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.SqlBackend;
 import io.polylock.jdbc.internal.Target;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.HostList;
+import io.polylock.jdbc.internal.hosts.HostList;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
@@ -93,8 +93,7 @@ public final class JdbcLockBackend implements LockBackend {
                             + " open the manager with a URL that lists the hosts without a mode");
         }
         return HostList.isIn(pool.getJdbcUrl())
-                ? ConnectionSource.openPoolLike(
-                        pool,
+                ? ofApplication.openPoolLikeThis(
                         product.parse(BackendUrl.parse(HostList.urlLike(pool))).pool())
                 : ofApplication;
     }
@@ -108,7 +107,7 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public JdbcLockBackend withRetention(Duration retention) {
-        return new JdbcLockBackend(settings.withRetention(new Retention(retention)), target);
+        return new JdbcLockBackend(settings.withRetention(new Retention(retention)), target.forAnotherBackend());
     }
 
     /**
@@ -120,7 +119,7 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public JdbcLockBackend withPollInterval(Duration interval) {
-        return new JdbcLockBackend(settings.withPollInterval(interval), target);
+        return new JdbcLockBackend(settings.withPollInterval(interval), target.forAnotherBackend());
     }
 
     /**

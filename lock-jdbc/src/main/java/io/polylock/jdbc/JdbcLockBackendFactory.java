@@ -3,7 +3,7 @@ package io.polylock.jdbc;
 
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.Target;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.BackendUrl;
@@ -58,14 +58,11 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
     }
 
     private static void createTable(JdbcLockBackend backend) {
-        boolean created = false;
         try {
             backend.createTable();
-            created = true;
-        } finally {
-            if (!created) {
-                backend.close();
-            }
+        } catch (RuntimeException | Error e) {
+            backend.close();
+            throw e;
         }
     }
 }

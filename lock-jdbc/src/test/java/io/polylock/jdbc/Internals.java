@@ -4,10 +4,13 @@ package io.polylock.jdbc;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.Target;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.PoolState;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.pool.PoolState;
+import io.polylock.jdbc.internal.pool.RetryingDataSource;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.TableSettings;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -22,8 +25,14 @@ public final class Internals {
 
     /** Treats a pool as one that the backend has created. */
     public static ConnectionSource asOwn(HikariDataSource pool) {
+        var neverUsed = new RetryingDataSource(pool::getConnection, opened -> opened, LockClock.system());
         return new ConnectionSource(
-                pool, PoolState.of(pool, Optional::empty, () -> true), pool, sent -> {}, pool::close);
+                new BackendThreads("polylock-jdbc", LockClock.system()),
+                pool,
+                PoolState.of(pool, neverUsed),
+                pool,
+                sent -> {},
+                pool::close);
     }
 
     /** A backend that treats a pool as one that it has created. */

@@ -16,7 +16,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.support.DaemonThreads;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.postgresql.AllOperations;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;

@@ -10,7 +10,7 @@ import io.agroal.api.configuration.AgroalConnectionPoolConfiguration.ExceptionSo
 import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplier;
 import io.agroal.api.exceptionsorter.MySQLExceptionSorter;
 import io.agroal.api.exceptionsorter.PostgreSQLExceptionSorter;
-import io.polylock.jdbc.internal.connection.ConnectionProxy;
+import io.polylock.jdbc.internal.driver.ConnectionProxy;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;

@@ -1,28 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Cancellation;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.Dialect;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
-import io.polylock.jdbc.internal.connection.PendingOperation;
-import io.polylock.jdbc.internal.connection.RunningStatement;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.mysql.MySqlDatabase;
 import io.polylock.jdbc.internal.mysql.MySqlErrors;
+import io.polylock.jdbc.internal.operation.Dialect;
+import io.polylock.jdbc.internal.operation.DialectSource;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.postgresql.PostgresErrors;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
-/** Selects the parts of a backend at the first connection, unless the product is known before, and is their dialect. Thread-safe. */
-final class DatabaseSelection implements Dialect {
+/** Selects the parts of a backend at the first connection, unless the product is known before. Thread-safe. */
+final class DatabaseSelection implements DialectSource {
 
     private static final String UNKNOWN = "the database";
 
@@ -32,7 +27,7 @@ final class DatabaseSelection implements Dialect {
     private final OperationExecutor executor;
     private volatile Optional<DatabaseParts> selected = Optional.empty();
 
-    // guarded by this
+    @GuardedBy("this")
     private boolean closed;
 
     DatabaseSelection(Target target, TableSettings settings) {
@@ -50,7 +45,7 @@ final class DatabaseSelection implements Dialect {
     }
 
     /** Empty before the first connection. */
-    Optional<DatabaseParts> known() {
+    Optional<DatabaseParts> parts() {
         return selected;
     }
 
@@ -61,7 +56,7 @@ final class DatabaseSelection implements Dialect {
 
     /** Connects if the product is not known yet. */
     DatabaseParts await(Deadline deadline) {
-        return selected.orElseGet(() -> executor.run(deadline, (connection, unused) -> get()));
+        return selected.orElseGet(() -> executor.run(deadline, connection -> get()));
     }
 
     /** Closes the signals, and selects nothing afterwards. */
@@ -78,63 +73,22 @@ final class DatabaseSelection implements Dialect {
     }
 
     @Override
-    public boolean makeIdle(Connection connection) throws SQLException {
-        return dialectOf(connection).makeIdle(connection);
-    }
-
-    @Override
-    public void ping(Connection connection) throws SQLException {
-        dialectOf(connection).ping(connection);
-    }
-
-    @Override
-    public Optional<Cancellation.Request> cancellation(Connection connection) throws SQLException {
-        return dialectOf(connection).cancellation(connection);
-    }
-
-    @Override
-    public void abort(Connection connection) {
-        selected.ifPresentOrElse(parts -> parts.dialect().abort(connection), () -> Dialect.super.abort(connection));
-    }
-
-    @Override
-    public OptionalLong session(Connection connection) {
-        return selected.map(parts -> parts.dialect().session(connection)).orElse(OptionalLong.empty());
-    }
-
-    @Override
-    public List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return dialectOf(connection).runningStatements(connection);
-    }
-
-    @Override
-    public boolean hasWaitedForRow(SQLException failure) {
-        return get().dialect().hasWaitedForRow(failure);
+    public Optional<Dialect> known() {
+        return selected.map(DatabaseParts::dialect);
     }
 
     /** A batch that waits for the first connection must suit each product. */
-    @Override
-    public int mostSharedRequests() {
-        return selected.map(parts -> parts.dialect().mostSharedRequests()).orElse(MySqlDatabase.MOST_SHARED_REQUESTS);
-    }
-
-    @Override
-    public <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException {
-        return dialectOf(borrowed.connection()).execute(borrowed, pending);
-    }
-
-    @Override
-    public LockBackendException statementFailed(Throwable failure) {
-        return selected.map(parts -> parts.dialect().statementFailed(failure))
-                .orElseGet(() -> ofUnknown.noConnection(failure));
+    int mostSharedRequests() {
+        return selected.map(DatabaseParts::mostSharedRequests).orElse(MySqlDatabase.MOST_SHARED_REQUESTS);
     }
 
     @Override
     public String toString() {
-        return selected.map(DatabaseParts::description).orElse(ofUnknown.server() + ", table " + settings.table());
+        return selected.isPresent() ? errors().backend() : ofUnknown.server() + ", table " + settings.table();
     }
 
-    private Dialect dialectOf(Connection connection) throws SQLException {
+    @Override
+    public Dialect of(Connection connection) throws SQLException {
         if (selected.isEmpty()) {
             String name = connection.getMetaData().getDatabaseProductName();
             select(Product.ofName(name).orElseThrow(() -> ofUnknown.otherDatabase(name)));

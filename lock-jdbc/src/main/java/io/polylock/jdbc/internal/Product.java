@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
-import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.mysql.MySqlDatabase;
 import io.polylock.jdbc.internal.mysql.MySqlUrl;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.postgresql.PostgresDatabase;
 import io.polylock.jdbc.internal.postgresql.PostgresUrl;
 import io.polylock.jdbc.internal.table.DatabaseParts;

@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
-import io.polylock.jdbc.internal.connection.RowTurns;
-import io.polylock.jdbc.internal.connection.StatementQueue;
+import io.polylock.jdbc.internal.operation.Operation;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.queue.Queues;
+import io.polylock.jdbc.internal.queue.RowTurns;
+import io.polylock.jdbc.internal.queue.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
-import io.polylock.jdbc.internal.table.Renewals;
-import io.polylock.jdbc.internal.table.RunningRenewals;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
@@ -23,7 +21,6 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
-import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,10 +41,10 @@ public final class SqlBackend implements LockBackend {
     private final OperationExecutor executor;
     private final StatementQueue<Acquisition> acquires;
     private final StatementQueue<ReleaseResult> releases;
-    private final RowTurns<Ownership> readRenewals;
+
     private final RowTurns<Boolean> holdBacks;
     private final IdleRowCleanup cleanup;
-    private final RunningRenewals renewals;
+    private final SqlRenewals renewals;
     private final List<BackendFeature> features = new ArrayList<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -61,16 +58,16 @@ public final class SqlBackend implements LockBackend {
         this.closeConnections = target.connections().onClose();
         this.database = new DatabaseSelection(target, settings);
         this.executor = database.executor();
-        this.acquires = executor.acquireQueue((connection, requests, deadline) ->
-                leasesOf(requests.get(0)).acquireAll(connection, requests, deadline));
-        this.releases = executor.releaseQueue((connection, requests, deadline) ->
-                leasesOf(requests.get(0)).releaseAll(connection, requests, deadline));
-        this.readRenewals = executor.renewalTurns();
-        this.holdBacks = executor.unreservedTurns();
+        Queues queues =
+                Queues.of(executor, target.connections().pool().concurrency(), database, database::mostSharedRequests);
+        this.acquires =
+                queues.acquires((connection, batch) -> leasesOf(batch.get(0)).acquireAll(connection, batch));
+        this.releases =
+                queues.releases((connection, batch) -> leasesOf(batch.get(0)).releaseAll(connection, batch));
+        this.holdBacks = queues.unreservedTurns();
         this.cleanup = new IdleRowCleanup(() -> database.get().deletion(), executor, settings.retention());
-        this.renewals = new RunningRenewals(executor, (repeated, deadline) -> database.await(deadline)
-                .beforeRepetition()
-                .accept(repeated, deadline));
+        this.renewals = new SqlRenewals(database, queues.renewalTurns());
+        features.add(renewals);
         features.add(new Features());
         features.add(ReadLeases.of(front, this::holdBackReaders));
         features.add(new SqlInspection(executor, () -> database.get().holders()));
@@ -95,16 +92,9 @@ public final class SqlBackend implements LockBackend {
         return answered.apply(acquires.run(request, acquireAlone(request)));
     }
 
-    /** Readers take turns, because hundreds of them may renew in one row. The only holder of an exclusive lock waits for nothing. */
     @Override
     public Ownership renew(LockRequest request) {
-        return renewals.run(request, sent -> {
-            OperationExecutor.Operation<Ownership> renewal =
-                    (connection, deadline) -> leasesOf(sent).renew(connection, sent, deadline);
-            return sent.isRead()
-                    ? readRenewals.run(sent, renewal)
-                    : executor.run(Deadline.in(sent.answerWithin()), renewal);
-        });
+        return renewals.renew(request);
     }
 
     @Override
@@ -114,8 +104,8 @@ public final class SqlBackend implements LockBackend {
 
     /** Has turns of its own, because the readers of a busy lock would keep it waiting. */
     private void holdBackReaders(LockRequest request) {
-        holdBacks.run(request, (connection, deadline) -> {
-            database.get().readers().holdBack(connection, request, deadline);
+        holdBacks.run(request, Deadline.in(request.answerWithin()), connection -> {
+            database.get().readers().holdBack(connection, request);
             return true;
         });
     }
@@ -140,14 +130,14 @@ public final class SqlBackend implements LockBackend {
         return database.toString();
     }
 
-    private OperationExecutor.Operation<Acquisition> acquireAlone(LockRequest request) {
-        return (connection, deadline) -> leasesOf(request).acquire(connection, request, deadline);
+    private Operation<Acquisition> acquireAlone(LockRequest request) {
+        return connection -> leasesOf(request).acquire(connection, request);
     }
 
     /** To be called before an acquire request is sent. The result takes its answer. */
     private UnaryOperator<Acquisition> acquiring(LockRequest request) {
         Optional<Consumer<Acquisition>> signals =
-                database.known().map(parts -> parts.signals().acquiring(request));
+                database.parts().map(parts -> parts.signals().acquiring(request));
         return answer -> {
             signals.ifPresent(waiting -> waiting.accept(answer));
             cleanup.startIfDue(request.name());
@@ -155,12 +145,12 @@ public final class SqlBackend implements LockBackend {
         };
     }
 
-    private LeaseStatements leasesOf(LockRequest request) {
-        return request.isRead() ? database.get().readers() : database.get().writers();
+    private Operation<ReleaseResult> releaseAlone(LockRequest request) {
+        return connection -> leasesOf(request).release(connection, request);
     }
 
-    private OperationExecutor.Operation<ReleaseResult> releaseAlone(LockRequest request) {
-        return (connection, deadline) -> leasesOf(request).release(connection, request, deadline);
+    private LeaseStatements leasesOf(LockRequest request) {
+        return database.get().leasesOf(request);
     }
 
     private Ownership released(LockRequest request, ReleaseResult result) {
@@ -168,7 +158,7 @@ public final class SqlBackend implements LockBackend {
         return result.ownership();
     }
 
-    private final class Features implements Fencing, Handover, BatchRenewal, AsyncRequests {
+    private final class Features implements Fencing, Handover, AsyncRequests {
 
         @Override
         public LockBackend backend() {
@@ -190,30 +180,7 @@ public final class SqlBackend implements LockBackend {
         public Acquisition handOver(OwnerToken giver, LockRequest heir) {
             return executor.run(
                     Deadline.in(heir.answerWithin()),
-                    (connection, deadline) -> database.get().writers().handOver(connection, giver, heir, deadline));
-        }
-
-        @Override
-        public List<RenewResult> renewAll(List<LockRequest> requests) {
-            Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
-            return Renewals.byMode(requests, batch -> renewBatch(batch, deadline));
-        }
-
-        @Override
-        public List<RenewResult> probeAll(List<LockRequest> requests) {
-            Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
-            return Renewals.byMode(
-                    requests, batch -> database.await(deadline).batches().probeAll(Renewals.until(deadline, batch)));
-        }
-
-        private List<RenewResult> renewBatch(List<LockRequest> batch, Deadline deadline) {
-            try {
-                return renewals.runAll(
-                        Renewals.until(deadline, batch),
-                        sent -> database.await(deadline).batches().renewAll(Renewals.until(deadline, sent)));
-            } catch (LockBackendException e) {
-                return Renewals.allFailed(batch, e);
-            }
+                    connection -> database.get().writers().handOver(connection, giver, heir));
         }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.table.Holders;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
@@ -17,8 +17,8 @@ record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) impl
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
-        return executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> holders.get()
-                .inspect(connection, name, deadline));
+        return executor.runOnUnreservedConnection(
+                Deadline.in(answerWithin), connection -> holders.get().inspect(connection, name));
     }
 
     @Override
@@ -26,8 +26,8 @@ record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) impl
         if (limit < 1) {
             throw new IllegalArgumentException("the limit of a page must be positive but was " + limit);
         }
-        return executor.runOnUnreservedConnection(Deadline.in(answerWithin), (connection, deadline) -> holders.get()
-                .list(connection, after, limit, deadline));
+        return executor.runOnUnreservedConnection(
+                Deadline.in(answerWithin), connection -> holders.get().list(connection, after, limit));
     }
 
     @Override
@@ -37,7 +37,7 @@ record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) impl
 
     @Override
     public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
-        return executor.run(Deadline.in(answerWithin), (connection, deadline) -> holders.get()
-                .revoke(connection, name, ownerHint, deadline));
+        return executor.run(
+                Deadline.in(answerWithin), connection -> holders.get().revoke(connection, name, ownerHint));
     }
 }

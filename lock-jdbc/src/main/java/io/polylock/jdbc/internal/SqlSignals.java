@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.jdbc.internal.table.Renewals;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
@@ -16,17 +15,17 @@ record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
         Deadline deadline = Deadline.in(answerWithin);
-        return database.await(deadline).signals().watch(name, listener, Renewals.timeLeft(deadline));
+        return database.await(deadline).signals().watch(name, listener, Duration.ofNanos(deadline.remainingNanos()));
     }
 
     @Override
     public Optional<Duration> leftToOthers(LockName name) {
-        return database.known().flatMap(parts -> parts.signals().leftToOthers(name));
+        return database.parts().flatMap(parts -> parts.signals().leftToOthers(name));
     }
 
     @Override
     public boolean passOn(LockName name, Duration answerWithin) {
         Deadline deadline = Deadline.in(answerWithin);
-        return database.await(deadline).signals().passOn(name, Renewals.timeLeft(deadline));
+        return database.await(deadline).signals().passOn(name, Duration.ofNanos(deadline.remainingNanos()));
     }
 }

@@ -3,9 +3,11 @@ package io.polylock.jdbc.internal.fence;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,7 +16,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Creates the fence table and deletes its idle rows, on a connection of its own in auto-commit mode. Thread-safe. */
 public final class FenceMaintenance {
@@ -26,7 +27,8 @@ public final class FenceMaintenance {
     private static final String BEFORE_ALL_NAMES = "\t";
 
     private final Connections connections;
-    private final AtomicLong nextCleanupNanos = new AtomicLong(System.nanoTime());
+    private final BackendThreads threads = new BackendThreads("polylock-fence", LockClock.system());
+    private final ExpiringFlag isPausing = new ExpiringFlag();
 
     /** Lends a connection of the application to a task. */
     public interface Connections {
@@ -78,11 +80,9 @@ public final class FenceMaintenance {
 
     /** Starts a cleanup in the background after the first claim, because a process may be short-lived, and then once in each period. */
     public void afterClaim(Connection ofClaim) {
-        long now = System.nanoTime();
-        long next = nextCleanupNanos.get();
-        if (next - now <= 0 && nextCleanupNanos.compareAndSet(next, now + PERIOD.toNanos())) {
+        if (isPausing.trySetFor(PERIOD)) {
             Connection inUse = withoutProxy(ofClaim);
-            DaemonThreads.create("polylock-fence-cleanup", () -> cleanUp(inUse)).start();
+            threads.tryCleanUp("cleanup", () -> cleanUp(inUse));
         }
     }
 
@@ -147,7 +147,7 @@ public final class FenceMaintenance {
         }
     }
 
-    private static TimedConnection timed(Connection connection) {
-        return new TimedConnection(connection, Deadline.in(TIME_LIMIT));
+    private static FenceConnection timed(Connection connection) {
+        return new FenceConnection(connection, Deadline.in(TIME_LIMIT));
     }
 }

@@ -52,19 +52,19 @@ public interface FenceTable {
     }
 
     /** Locks the rows and raises their tokens. Creates missing rows. */
-    List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException;
+    List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException;
 
     /** Locks the rows and compares them with the snapshot of the transaction, unless {@link #claim} fails by itself on a stale one. */
-    boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) throws SQLException;
+    boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException;
 
     /** Returns whether the holder uses the table of this connection, and has not ended. */
-    boolean isOpen(TimedConnection connection, Holder holder) throws SQLException;
+    boolean isOpen(FenceConnection connection, Holder holder) throws SQLException;
 
     /** Returns the next names whose time is over, without locking their rows. */
-    List<String> idleAfter(TimedConnection connection, String name) throws SQLException;
+    List<String> idleAfter(FenceConnection connection, String name) throws SQLException;
 
     /** Deletes those of the rows that are still idle and not locked, in one statement that waits for no row. */
-    void deleteIdle(TimedConnection connection, List<String> names) throws SQLException;
+    void deleteIdle(FenceConnection connection, List<String> names) throws SQLException;
 
     Failure failureOf(SQLException failure);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.fence;
 
-import static io.polylock.jdbc.internal.fence.TimedConnection.repeated;
+import static io.polylock.jdbc.internal.fence.FenceConnection.repeated;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.jdbc.internal.table.SchemaFile;
@@ -46,7 +46,7 @@ final class MySqlFenceTable implements FenceTable {
             "SELECT " + LOCATION + " FROM information_schema.PROCESSLIST WHERE ID = ? AND COMMAND <> 'Killed'";
 
     @Override
-    public List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException {
+    public List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException {
         insertOrUpdate(connection, rows, RAISE);
         return connection.query(
                 READ_CURRENT.formatted(LOCATION + ", CONNECTION_ID()", repeated("?", rows)),
@@ -56,19 +56,19 @@ final class MySqlFenceTable implements FenceTable {
 
     /** Locks the rows without changing them, because a transaction sees its own changes in place of its snapshot. */
     @Override
-    public boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) throws SQLException {
+    public boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
         insertOrUpdate(connection, rows, "token = token");
         return !versions(connection, rows, READ_SNAPSHOT).equals(versions(connection, rows, READ_CURRENT));
     }
 
     @Override
-    public boolean isOpen(TimedConnection connection, Holder holder) throws SQLException {
+    public boolean isOpen(FenceConnection connection, Holder holder) throws SQLException {
         return connection
                 .query(IS_OPEN, List.of(holder.id()), row -> row.getString(1))
                 .contains(holder.location());
     }
 
-    private static void insertOrUpdate(TimedConnection connection, List<Row> rows, String update) throws SQLException {
+    private static void insertOrUpdate(FenceConnection connection, List<Row> rows, String update) throws SQLException {
         connection.update(
                 INSERT.formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", rows), update),
                 rows.stream()
@@ -76,7 +76,7 @@ final class MySqlFenceTable implements FenceTable {
                         .toList());
     }
 
-    private static Set<List<?>> versions(TimedConnection connection, List<Row> rows, String query) throws SQLException {
+    private static Set<List<?>> versions(FenceConnection connection, List<Row> rows, String query) throws SQLException {
         return Set.copyOf(connection.query(
                 query.formatted("claims", repeated("?", rows)),
                 bytes(rows.stream().map(Row::name)),
@@ -88,12 +88,12 @@ final class MySqlFenceTable implements FenceTable {
     }
 
     @Override
-    public List<String> idleAfter(TimedConnection connection, String name) throws SQLException {
+    public List<String> idleAfter(FenceConnection connection, String name) throws SQLException {
         return connection.query(IDLE, bytes(Stream.of(name)), MySqlFenceTable::nameOf);
     }
 
     @Override
-    public void deleteIdle(TimedConnection connection, List<String> names) throws SQLException {
+    public void deleteIdle(FenceConnection connection, List<String> names) throws SQLException {
         connection.update(DELETE.formatted(repeated("?", names), BATCH), bytes(names.stream()));
     }
 

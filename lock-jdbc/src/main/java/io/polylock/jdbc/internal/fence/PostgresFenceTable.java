@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.fence;
 
-import static io.polylock.jdbc.internal.fence.TimedConnection.repeated;
+import static io.polylock.jdbc.internal.fence.FenceConnection.repeated;
 
 import io.polylock.jdbc.internal.table.SchemaFile;
 import java.sql.SQLException;
@@ -42,7 +42,7 @@ final class PostgresFenceTable implements FenceTable {
                 FOR UPDATE SKIP LOCKED))""";
 
     @Override
-    public List<Stored> claim(TimedConnection connection, List<Row> rows) throws SQLException {
+    public List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException {
         return connection.query(
                 CLAIM.formatted(repeated("(?, ?, clock_timestamp() + make_interval(secs => ?))", rows), LOCATION),
                 rows.stream()
@@ -52,24 +52,24 @@ final class PostgresFenceTable implements FenceTable {
     }
 
     @Override
-    public boolean findsStaleSnapshot(TimedConnection connection, List<Row> rows) {
+    public boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) {
         return false;
     }
 
     @Override
-    public boolean isOpen(TimedConnection connection, Holder holder) throws SQLException {
+    public boolean isOpen(FenceConnection connection, Holder holder) throws SQLException {
         return connection
                 .query(IS_OPEN, List.of(holder.location(), holder.id()), row -> row.getBoolean(1))
                 .get(0);
     }
 
     @Override
-    public List<String> idleAfter(TimedConnection connection, String name) throws SQLException {
+    public List<String> idleAfter(FenceConnection connection, String name) throws SQLException {
         return connection.query(IDLE, List.of(name), row -> row.getString(1));
     }
 
     @Override
-    public void deleteIdle(TimedConnection connection, List<String> names) throws SQLException {
+    public void deleteIdle(FenceConnection connection, List<String> names) throws SQLException {
         connection.update(DELETE.formatted(repeated("?", names)), names);
     }
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import io.polylock.jdbc.internal.driver.PlainSql;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,9 +27,9 @@ final class BinaryLog {
             return Optional.of("do not set sql_log_bin = OFF for the sessions of the locks");
         }
         for (String command : FILTERS) {
-            try (Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery(command)) {
-                return row.next() && omits(row.getString(3), row.getString(4), database)
+            try {
+                return PlainSql.query(connection, command, row -> omits(row.getString(3), row.getString(4), database))
+                                .contains(true)
                         ? Optional.of("use a database that binlog-do-db and binlog-ignore-db do not leave out")
                         : Optional.empty();
             } catch (SQLException e) {

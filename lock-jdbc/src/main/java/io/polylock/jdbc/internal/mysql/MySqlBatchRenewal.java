@@ -3,16 +3,18 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
-import io.polylock.jdbc.internal.connection.PoolState;
-import io.polylock.jdbc.internal.table.Renewals;
-import io.polylock.spi.BatchRenewal;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.BoundSql;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.ReadStatements;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.pool.PoolState;
+import io.polylock.jdbc.internal.table.BatchStatements;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -31,32 +33,28 @@ import java.util.stream.Collectors;
  */
 record MySqlBatchRenewal(
         MySqlTable table, TimedStatements timed, OperationExecutor executor, ConnectionErrors errors, PoolState pool)
-        implements BatchRenewal {
+        implements BatchStatements {
 
     /** One locked row may delay the other renewals for this part of the time. */
     private static final int WAIT_PARTS = 4;
 
+    private static final RenewResult HELD = new RenewResult.Answered(Ownership.HELD);
+
     @Override
-    public List<RenewResult> renewAll(List<LockRequest> requests) {
-        Deadline deadline = Deadline.in(Renewals.timeLimit(requests));
+    public List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline) {
         try {
-            int count = executor.run(deadline, (connection, end) -> renew(connection, requests, rowWaitEnd(end), end));
-            return count == requests.size()
-                    ? Collections.nCopies(count, new RenewResult.Answered(Ownership.HELD))
-                    : results(requests, request -> new RenewResult.Answered(Ownership.HELD), deadline);
+            int count = executor.run(deadline, connection -> renew(connection, requests, rowWaitEnd(deadline)));
+            return count == requests.size() ? Collections.nCopies(count, HELD) : probeAll(requests, deadline);
         } catch (LockBackendException e) {
             return e.outcome() == Outcome.REFUSED
-                    ? Renewals.allFailed(requests, e)
+                    ? BatchStatements.allFailed(requests, e)
                     : renewUnlocked(requests, e, deadline);
         }
     }
 
     @Override
-    public List<RenewResult> probeAll(List<LockRequest> requests) {
-        return results(
-                requests,
-                request -> new RenewResult.Answered(Ownership.HELD),
-                Deadline.in(Renewals.timeLimit(requests)));
+    public List<RenewResult> probeAll(List<LockRequest> requests, Deadline deadline) {
+        return results(requests, request -> HELD, deadline);
     }
 
     /** The own pool's sessions end a wait by themselves. A cancel request would also fail a statement that only waits for a replica. */
@@ -69,9 +67,10 @@ record MySqlBatchRenewal(
      * Fails if a row is locked. A repeated renewal that waited for it would commit right after the first one, and would keep the row locked
      * beyond its own time limit while a replica lags.
      */
-    void requireUnlocked(List<LockRequest> requests, Deadline deadline) {
-        boolean isLocked = executor.run(deadline, (connection, end) -> !table.unlocked(connection, names(requests), end)
-                .containsAll(table.rows(connection, names(requests), end).keySet()));
+    @Override
+    public void beforeRepetition(List<LockRequest> requests, Deadline deadline) {
+        boolean isLocked = executor.run(deadline, connection -> !table.unlocked(connection, names(requests))
+                .containsAll(table.rows(connection, names(requests)).keySet()));
         if (isLocked) {
             throw errors.rowLocked();
         }
@@ -80,41 +79,38 @@ record MySqlBatchRenewal(
     /** A lease whose row was left out gets the failure of the first attempt. */
     private List<RenewResult> renewUnlocked(List<LockRequest> requests, LockBackendException first, Deadline deadline) {
         try {
-            Set<String> attempted = executor.run(deadline, (connection, end) -> {
-                Set<String> unlocked = table.unlocked(connection, names(requests), end);
+            Set<String> attempted = executor.run(deadline, connection -> {
+                Set<String> unlocked = table.unlocked(connection, names(requests));
                 List<LockRequest> others = requests.stream()
                         .filter(request -> unlocked.contains(request.name().value()))
                         .toList();
                 if (!others.isEmpty()) {
-                    renew(connection, others, end, end);
+                    renew(connection, others, deadline);
                 }
                 return unlocked;
             });
             return results(
                     requests,
-                    request -> attempted.contains(request.name().value())
-                            ? new RenewResult.Answered(Ownership.HELD)
-                            : new RenewResult.Failed(first),
+                    request -> attempted.contains(request.name().value()) ? HELD : new RenewResult.Failed(first),
                     deadline);
         } catch (LockBackendException e) {
-            return Renewals.allFailed(requests, first.outcome() == Outcome.UNKNOWN ? first : e);
+            return BatchStatements.allFailed(requests, first.outcome() == Outcome.UNKNOWN ? first : e);
         }
     }
 
     /** Returns the number of renewed leases. A statement changes a row only once, so a lease that occurs twice gets its longer TTL. */
-    private int renew(Connection connection, List<LockRequest> requests, Deadline onServer, Deadline deadline)
-            throws SQLException {
+    private int renew(TimedConnection connection, List<LockRequest> requests, Deadline onServer) throws SQLException {
         Map<String, LockRequest> leases = requests.stream()
                 .collect(Collectors.toMap(
                         request -> request.owner().value() + request.name(),
                         request -> request,
                         BinaryOperator.maxBy(Comparator.comparing(LockRequest::ttl))));
         if (requests.get(0).isRead()) {
-            BoundSql sql = table.readStatements(connection, deadline).renewAll(leases.values());
-            return timed.update(connection, sql, onServer, deadline).count() / ReadStatements.COUNT_OF_A_CHANGE;
+            BoundSql sql = table.readStatements(connection).renewAll(leases.values());
+            return timed.update(connection, sql, onServer).count() / ReadStatements.COUNT_OF_A_CHANGE;
         }
-        BoundSql sql = table.statements(connection, deadline).renewAll(leases.values());
-        return timed.update(connection, sql, onServer, deadline).count();
+        BoundSql sql = table.statements(connection).renewAll(leases.values());
+        return timed.update(connection, sql, onServer).count();
     }
 
     /**
@@ -127,9 +123,9 @@ record MySqlBatchRenewal(
         Map<String, LockRow> rows;
         try {
             LockRow.Columns columns = LockRow.Columns.of(requests.get(0));
-            rows = executor.run(deadline, (connection, end) -> table.rows(connection, names(requests), columns, end));
+            rows = executor.run(deadline, connection -> table.rows(connection, names(requests), columns));
         } catch (LockBackendException e) {
-            return Renewals.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));
+            return BatchStatements.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));
         }
         return requests.stream()
                 .map(request -> Optional.ofNullable(rows.get(request.name().value()))

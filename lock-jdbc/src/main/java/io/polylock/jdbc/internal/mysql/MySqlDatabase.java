@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Deadline;
@@ -26,7 +26,7 @@ public final class MySqlDatabase {
     public static DatabaseParts parts(
             ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
         MySqlErrors errors = new MySqlErrors(settings.table(), server);
-        TimedStatements timed = new TimedStatements(errors.general());
+        TimedStatements timed = new TimedStatements(errors.general(), executor.threads());
         MySqlTable table = new MySqlTable(settings.table(), timed, errors);
         var signals = new PolledSignals(table, executor, settings.pollInterval());
         var shared = new SharedWrites(
@@ -34,12 +34,11 @@ public final class MySqlDatabase {
         var leases = new MySqlLeases(table, timed, errors, signals, shared);
         var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
         return new DatabaseParts(
-                server + ", table " + MySqlTable.shown(settings.table()),
-                new MySqlDialect(errors, table),
+                new MySqlDialect(errors, table, executor.threads().clock()),
                 leases,
                 new MySqlReaders(table, timed, leases, shared),
+                MOST_SHARED_REQUESTS,
                 batches,
-                batches::requireUnlocked,
                 signals,
                 new MySqlInspection(table, timed),
                 new MySqlRowDeletion(table, timed),

@@ -3,25 +3,38 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Cancellation;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.Dialect;
-import io.polylock.jdbc.internal.connection.DriverSocket;
-import io.polylock.jdbc.internal.connection.Node;
-import io.polylock.jdbc.internal.connection.PendingOperation;
-import io.polylock.jdbc.internal.connection.RunningStatement;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.DriverSocket;
+import io.polylock.jdbc.internal.driver.DriverValue;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.hosts.Node;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
+import io.polylock.jdbc.internal.operation.Dialect;
+import io.polylock.jdbc.internal.operation.PendingOperation;
+import io.polylock.jdbc.internal.operation.RunningStatement;
+import io.polylock.spi.LockClock;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
-/** The connections of MySQL and MariaDB. Thread-safe. */
-record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialect {
+/**
+ * The connections of MySQL and MariaDB. The drivers cannot cancel on a closed connection, so {@link TimedStatements} ends statements before
+ * the deadline. Thread-safe.
+ */
+record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) implements Dialect {
 
     /** Requests for a row that the cleanup has just deleted can deadlock. */
     private static final int ATTEMPTS = 3;
+
+    private static final List<DriverValue> SESSION = List.of(
+            DriverValue.of("com.mysql.cj.MysqlConnection", "getId"),
+            DriverValue.of("org.mariadb.jdbc.Connection", "getThreadId"));
+
+    /** Needs no right, because each user sees its own sessions. */
+    private static final String RUNNING =
+            "SELECT ID, TIME, INFO FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO IS NOT NULL";
 
     @Override
     public ConnectionErrors errors() {
@@ -35,13 +48,7 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
 
     @Override
     public void ping(Connection connection) throws SQLException {
-        MySqlSession.execute(connection, "DO 1");
-    }
-
-    /** The drivers cannot cancel on a closed connection, so {@link TimedStatements} ends statements before the deadline. */
-    @Override
-    public Optional<Cancellation.Request> cancellation(Connection connection) {
-        return Optional.empty();
+        PlainSql.execute(connection, "DO 1");
     }
 
     /** MariaDB's driver would send KILL, which ends the wait for a replica. If it hides its socket, the timeout of that has to do. */
@@ -52,12 +59,22 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
 
     @Override
     public OptionalLong session(Connection connection) {
-        return MySqlSession.id(connection);
+        return DriverValue.read(SESSION, connection, Long.class).stream()
+                .mapToLong(id -> id)
+                .findAny();
     }
 
+    /** The server compares whole seconds of its clock. */
     @Override
     public List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return MySqlSession.runningStatements(connection, table.name());
+        return PlainSql.query(connection, RUNNING, row -> {
+                    Duration age = Duration.ofSeconds(row.getLong(2));
+                    return new RunningStatement(
+                            row.getLong(1), row.getString(3), age.minusSeconds(1), age.plusSeconds(1));
+                })
+                .stream()
+                .filter(running -> running.text().contains(table.name()))
+                .toList();
     }
 
     @Override
@@ -66,15 +83,10 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
     }
 
     @Override
-    public int mostSharedRequests() {
-        return SharedWrites.MOST_ROWS;
-    }
-
-    @Override
     public <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException {
         for (int attempt = 1; ; attempt++) {
             try {
-                return pending.operation().run(borrowed.connection(), pending.deadline());
+                return pending.run(borrowed.connection());
             } catch (SQLException e) {
                 if (MySqlErrors.needsNewSession(e) || isPausedNode(borrowed, e)) {
                     borrowed.markOutdated();
@@ -91,7 +103,7 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table) implements Dialec
         try {
             return table.isOnGalera()
                     && MySqlErrors.hasWaitedTooLong(failure)
-                    && MySqlNode.read(borrowed.connection()).role() != Node.Role.WRITER;
+                    && MySqlNode.read(borrowed.connection(), clock).role() != Node.Role.WRITER;
         } catch (SQLException e) {
             return true;
         }

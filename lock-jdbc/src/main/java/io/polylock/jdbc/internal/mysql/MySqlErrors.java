@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import static io.polylock.jdbc.internal.connection.ConnectionErrors.reason;
+import static io.polylock.jdbc.internal.driver.ConnectionErrors.reason;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
+import io.polylock.internal.support.Causes;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.sql.SQLException;
 import java.util.Map;
@@ -58,9 +60,8 @@ public final class MySqlErrors {
 
     /** What the server said about a login that another attempt would not change. Empty for other failures. */
     public static Optional<String> loginRefusal(Throwable failure) {
-        boolean needsKey = ConnectionErrors.causes(failure).stream()
-                .anyMatch(cause -> String.valueOf(cause.getMessage())
-                        .matches("(?s).*(Public Key Retrieval is not allowed|RSA public key is not available).*"));
+        boolean needsKey = Causes.of(failure).chain().stream().anyMatch(cause -> String.valueOf(cause.getMessage())
+                .matches("(?s).*(Public Key Retrieval is not allowed|RSA public key is not available).*"));
         return needsKey
                 ? Optional.of(
                         "needs TLS or its public key for this login (set sslMode, or allowPublicKeyRetrieval=true)")
@@ -110,13 +111,14 @@ public final class MySqlErrors {
     LockBackendException statementFailed(Throwable failure, String table) {
         int number = number(failure);
         if (hasWaitedTooLong(failure) || isConflict(failure)) {
-            return notApplied(ConnectionErrors.ROW_LOCKED + reason(failure), failure);
+            return general.notApplied(ConnectionErrors.ROW_LOCKED + reason(failure), failure);
         }
         if (READ_ONLY.contains(number)) {
-            return notApplied("is read-only: a replica, a server with read_only = ON, or a read-only session", failure);
+            return general.notApplied(
+                    "is read-only: a replica, a server with read_only = ON, or a read-only session", failure);
         }
         if (TEMPORARY.contains(number)) {
-            return notApplied("answered with an error" + reason(failure), failure);
+            return general.notApplied("answered with an error" + reason(failure), failure);
         }
         return refusal(number, reason(failure), table)
                 .map(message -> general.refused(message, failure))
@@ -124,7 +126,7 @@ public final class MySqlErrors {
     }
 
     LockBackendException noTable(String table) {
-        return refused("has no table " + table
+        return general.refused("has no table " + table
                 + " that this user may read; grant SELECT, INSERT, UPDATE and DELETE on it, or create it:\n"
                 + MySqlTable.creation(table));
     }
@@ -135,7 +137,7 @@ public final class MySqlErrors {
      * @param faults what it has or lacks
      */
     LockBackendException wrongTable(String table, String faults) {
-        return refused(wrongStructure(table, ": it " + faults));
+        return general.refused(wrongStructure(table, ": it " + faults));
     }
 
     /**
@@ -144,17 +146,17 @@ public final class MySqlErrors {
      * @param change the clause of ALTER TABLE that corrects it
      */
     LockBackendException noColumnForReaders(String table, String change) {
-        return refused("has a table " + table
+        return general.refused("has a table " + table
                 + " without the column readers MEDIUMBLOB, which read locks need; this corrects it:\nALTER TABLE "
                 + table + " " + change);
     }
 
     LockBackendException notReplicated(String cause) {
-        return refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
+        return general.refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
     }
 
     LockBackendException noDatabase() {
-        return refused("has no current database; name one in the URL, or name the table as database.table");
+        return general.refused("has no current database; name one in the URL, or name the table as database.table");
     }
 
     /** The error for a changed row without an answer in its key. */
@@ -189,17 +191,9 @@ public final class MySqlErrors {
                 + "; correct or rename it. This creates the right one:\n" + MySqlTable.creation(table);
     }
 
-    private LockBackendException refused(String message) {
-        return new LockBackendException(Outcome.REFUSED, general.server() + " " + message);
-    }
-
-    private LockBackendException notApplied(String message, Throwable failure) {
-        return new LockBackendException(Outcome.NOT_APPLIED, general.server() + " " + message, failure);
-    }
-
     /** The innermost number of an error of the server, or 0 for an error of the driver. */
     private static int number(Throwable failure) {
-        return ConnectionErrors.causes(failure).stream()
+        return Causes.of(failure).chain().stream()
                 .map(cause ->
                         cause instanceof SQLException error ? error.getErrorCode() : ConnectionErrors.vendorCode(cause))
                 .filter(number -> number > 0)

@@ -2,16 +2,18 @@
 package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.BoundSql;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
+import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -32,57 +34,55 @@ record MySqlLeases(
     private static final Acquisition FREE = contendedFor(0);
 
     @Override
-    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        BoundSql sql = table.statements(connection, deadline).acquire(request, signals.interestIn(request.name()));
-        Optional<Acquisition> answer = grant(connection, sql, request, deadline);
+    public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {
+        BoundSql sql = table.statements(connection).acquire(request, signals.interestIn(request.name()));
+        Optional<Acquisition> answer = grant(connection, sql, request);
         return answer.isPresent()
                 ? answer.get()
-                : lease(connection, request, deadline).map(LockRow::contended).orElse(FREE);
+                : lease(connection, request).map(LockRow::contended).orElse(FREE);
     }
 
     @Override
-    public Acquisition handOver(Connection connection, OwnerToken giver, LockRequest heir, Deadline deadline)
-            throws SQLException {
+    public Acquisition handOver(TimedConnection connection, OwnerToken giver, LockRequest heir) throws SQLException {
         Optional<Acquisition> answer =
-                grant(connection, table.statements(connection, deadline).handOver(giver, heir), heir, deadline);
+                grant(connection, table.statements(connection).handOver(giver, heir), heir);
         answer.ifPresent(signals.acquiring(heir));
         return answer.isPresent()
                 ? answer.get()
-                : lease(connection, heir, deadline)
+                : lease(connection, heir)
                         .map(row -> contendedFor(row.remainingMicros()))
                         .orElse(FREE);
     }
 
     @Override
-    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        long key = key(connection, table.statements(connection, deadline).renew(request), deadline);
-        return result(connection, key, request, deadline).ownership();
+    public Ownership renew(TimedConnection connection, LockRequest request) throws SQLException {
+        long key = key(connection, table.statements(connection).renew(request));
+        return result(connection, key, request).ownership();
     }
 
     @Override
-    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        long key = key(connection, table.statements(connection, deadline).release(request), deadline);
-        return result(connection, key, request, deadline);
+    public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
+        long key = key(connection, table.statements(connection).release(request));
+        return result(connection, key, request);
     }
 
     @Override
-    public Map<String, Decision<Acquisition>> acquireAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        return shared.acquireAll(connection, requests, deadline);
+    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        return shared.acquireAll(connection, requests);
     }
 
     @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        return shared.releaseAll(connection, requests, deadline);
+    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        return shared.releaseAll(connection, requests);
     }
 
     /** Runs a statement that acquires a lock. Empty if it has changed nothing and has no key. */
-    Optional<Acquisition> grant(Connection connection, BoundSql sql, LockRequest request, Deadline deadline)
-            throws SQLException {
+    Optional<Acquisition> grant(TimedConnection connection, BoundSql sql, LockRequest request) throws SQLException {
         long key;
         try {
-            key = key(connection, sql, deadline);
+            key = key(connection, sql);
         } catch (SQLException e) {
             if (MySqlErrors.isTokenLimit(e)) {
                 throw errors.general().tokensExhausted(request.name().value());
@@ -109,9 +109,9 @@ record MySqlLeases(
     }
 
     /** Converts the key of a renewal or a release. */
-    ReleaseResult result(Connection connection, long key, LockRequest request, Deadline deadline) throws SQLException {
+    ReleaseResult result(TimedConnection connection, long key, LockRequest request) throws SQLException {
         if (key == 0) {
-            boolean isTaken = lease(connection, request, deadline)
+            boolean isTaken = lease(connection, request)
                     .filter(row -> request.isRead() || !row.isHeldBy(request))
                     .isPresent();
             return isTaken ? ReleaseResult.OTHER_OWNER : ReleaseResult.ABSENT;
@@ -123,16 +123,16 @@ record MySqlLeases(
     }
 
     /** Returns 0 if the statement has changed nothing and has no key. */
-    long key(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
-        TimedStatements.Reply reply = timed.update(connection, sql, deadline);
+    long key(TimedConnection connection, BoundSql sql) throws SQLException {
+        TimedStatements.Reply reply = timed.update(connection, sql);
         if (reply.key() == 0 && reply.count() > 0) {
             throw noAnswerInKey();
         }
         return reply.key();
     }
 
-    private Optional<LockRow> lease(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        return table.lease(connection, request.name(), LockRow.Columns.OF_LEASE, deadline);
+    private Optional<LockRow> lease(TimedConnection connection, LockRequest request) throws SQLException {
+        return table.lease(connection, request.name(), LockRow.Columns.OF_LEASE);
     }
 
     private LockBackendException noAnswerInKey() {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import io.polylock.jdbc.internal.connection.Node;
-import io.polylock.jdbc.internal.connection.Node.Role;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.hosts.Node;
+import io.polylock.jdbc.internal.hosts.Node.Role;
+import io.polylock.spi.LockClock;
 import java.math.BigDecimal;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -36,13 +37,13 @@ final class MySqlNode {
 
     private MySqlNode() {}
 
-    static Node read(Connection connection) throws SQLException {
-        long asked = System.nanoTime();
+    static Node read(Connection connection, LockClock client) throws SQLException {
+        long asked = client.nanoTime();
         Map<String, String> values = show(connection, VARIABLES);
         long micros = new BigDecimal(values.getOrDefault("timestamp", "0"))
                 .movePointRight(6)
                 .longValue();
-        Node.Clock clock = Node.Clock.read(asked, micros);
+        Node.Clock clock = Node.Clock.between(asked, micros, client.nanoTime());
         values.putAll(show(connection, STATUS));
         long start = micros / 1_000_000 - Long.parseLong(values.getOrDefault("uptime", "0"));
         String server = Stream.of("hostname", "port", "server_id", "server_uuid", "server_uid")
@@ -82,7 +83,7 @@ final class MySqlNode {
     /** The table of members would need a right. */
     private static boolean hasMajority(Connection connection) throws SQLException {
         try {
-            MySqlSession.execute(connection, "SELECT group_replication_get_communication_protocol()");
+            PlainSql.execute(connection, "SELECT group_replication_get_communication_protocol()");
             return true;
         } catch (SQLException e) {
             if (e.getErrorCode() == FUNCTION_REFUSED) {
@@ -93,13 +94,9 @@ final class MySqlNode {
     }
 
     static Map<String, String> show(Connection connection, String command) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(command)) {
-            Map<String, String> values = new HashMap<>();
-            while (rows.next()) {
-                values.put(rows.getString(1).toLowerCase(Locale.ROOT), rows.getString(2));
-            }
-            return values;
-        }
+        Map<String, String> values = new HashMap<>();
+        PlainSql.query(connection, command, row -> Arrays.asList(row.getString(1), row.getString(2)))
+                .forEach(row -> values.put(row.get(0).toLowerCase(Locale.ROOT), row.get(1)));
+        return values;
     }
 }

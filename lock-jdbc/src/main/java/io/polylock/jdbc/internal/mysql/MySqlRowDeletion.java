@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
-import io.polylock.spi.Deadline;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -17,22 +18,21 @@ record MySqlRowDeletion(MySqlTable table, TimedStatements timed) implements Idle
     private static final int BATCH = 500;
 
     @Override
-    public IdleRowCleanup.Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
+    public IdleRowCleanup.Batch deleteAfter(TimedConnection connection, String after, Duration unusedFor)
             throws SQLException {
-        MySqlStatements statements = table.statements(connection, deadline);
+        MySqlStatements statements = table.statements(connection);
         List<Map.Entry<String, Boolean>> rows = timed.query(
                 connection,
                 statements.idleness(after, unusedFor, BATCH),
-                deadline,
                 row -> Map.entry(LockRow.text(row, 1), row.getBoolean(2)));
         List<String> idle =
                 rows.stream().filter(Map.Entry::getValue).map(Map.Entry::getKey).toList();
-        Set<String> unlocked = idle.isEmpty() ? Set.of() : table.unlocked(connection, idle, deadline);
+        Set<String> unlocked = idle.isEmpty() ? Set.of() : table.unlocked(connection, idle);
         return new IdleRowCleanup.Batch(
                 rows.stream().skip(BATCH - 1).findFirst().map(Map.Entry::getKey),
                 unlocked.isEmpty()
                         ? 0
-                        : timed.update(connection, statements.deleteIdle(unlocked, unusedFor), deadline)
+                        : timed.update(connection, statements.deleteIdle(unlocked, unusedFor))
                                 .count());
     }
 }

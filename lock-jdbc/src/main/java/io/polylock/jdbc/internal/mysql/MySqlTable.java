@@ -5,14 +5,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.connection.NotSentException;
+import io.polylock.jdbc.internal.driver.NotSentException;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.BoundSql;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
+import io.polylock.jdbc.internal.mysql.sql.ReadStatements;
+import io.polylock.jdbc.internal.mysql.sql.TableStructure;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.SchemaFile;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import java.lang.System.Logger.Level;
 import java.net.URLDecoder;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
@@ -80,9 +85,9 @@ final class MySqlTable {
      *
      * @throws LockBackendException if the table is missing or cannot keep locks safely
      */
-    MySqlStatements statements(Connection connection, Deadline deadline) throws SQLException {
+    MySqlStatements statements(TimedConnection connection) throws SQLException {
         Optional<Checked> known = checked;
-        return (known.isPresent() ? known.get() : check(connection, deadline)).statements();
+        return (known.isPresent() ? known.get() : check(connection)).statements();
     }
 
     /**
@@ -90,24 +95,23 @@ final class MySqlTable {
      *
      * @throws LockBackendException as {@link #statements}, and if the column is missing
      */
-    ReadStatements readStatements(Connection connection, Deadline deadline) throws SQLException {
+    ReadStatements readStatements(TimedConnection connection) throws SQLException {
         Optional<Checked> known =
                 checked.filter(found -> found.changeForReaders().isEmpty());
-        Checked found = known.isPresent() ? known.get() : check(connection, deadline);
+        Checked found = known.isPresent() ? known.get() : check(connection);
         found.changeForReaders().ifPresent(change -> {
             throw errors.noColumnForReaders(name(), change);
         });
         return found.statements().forReaders();
     }
 
-    private Checked check(Connection connection, Deadline deadline) throws SQLException {
+    private Checked check(TimedConnection connection) throws SQLException {
         TableStructure structure;
         try {
-            structure = structure(connection, deadline);
-            BinaryLog.omission(connection, server(connection, deadline).database())
-                    .ifPresent(cause -> {
-                        throw errors.notReplicated(cause);
-                    });
+            structure = structure(connection);
+            BinaryLog.omission(connection.jdbc(), server(connection).database()).ifPresent(cause -> {
+                throw errors.notReplicated(cause);
+            });
         } catch (SQLException e) {
             throw new NotSentException(e);
         }
@@ -117,37 +121,35 @@ final class MySqlTable {
         structure.faults().ifPresent(faults -> {
             throw errors.wrongTable(name(), faults);
         });
-        Checked found = new Checked(
-                new MySqlStatements(name(), server(connection, deadline).writable()), structure.changeForReaders());
+        Checked found =
+                new Checked(new MySqlStatements(name(), server(connection).writable()), structure.changeForReaders());
         checked = Optional.of(found);
         return found;
     }
 
     /** Reads the rows of some locks, by name. */
-    Map<String, LockRow> rows(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
-        return rows(connection, names, LockRow.Columns.OF_LEASE, deadline);
+    Map<String, LockRow> rows(TimedConnection connection, Collection<String> names) throws SQLException {
+        return rows(connection, names, LockRow.Columns.OF_LEASE);
     }
 
-    Map<String, LockRow> rows(
-            Connection connection, Collection<String> names, LockRow.Columns columns, Deadline deadline)
+    Map<String, LockRow> rows(TimedConnection connection, Collection<String> names, LockRow.Columns columns)
             throws SQLException {
-        BoundSql query = statements(connection, deadline).rows(names, columns);
-        return timed.query(connection, query, deadline, LockRow::read).stream()
+        BoundSql query = statements(connection).rows(names, columns);
+        return timed.query(connection, query, LockRow::read).stream()
                 .collect(Collectors.toMap(LockRow::name, row -> row));
     }
 
     /** Reads the row of a lock. Empty if the lock is free. */
-    Optional<LockRow> lease(Connection connection, LockName name, LockRow.Columns columns, Deadline deadline)
-            throws SQLException {
-        return rows(connection, List.of(name.value()), columns, deadline).values().stream()
+    Optional<LockRow> lease(TimedConnection connection, LockName name, LockRow.Columns columns) throws SQLException {
+        return rows(connection, List.of(name.value()), columns).values().stream()
                 .filter(LockRow::isHeld)
                 .findFirst();
     }
 
     /** Returns those names whose rows exist and are not locked by another transaction. */
-    Set<String> unlocked(Connection connection, Collection<String> names, Deadline deadline) throws SQLException {
-        BoundSql query = statements(connection, deadline).unlockedRows(names);
-        return Set.copyOf(timed.query(connection, query, deadline, row -> LockRow.text(row, 1)));
+    Set<String> unlocked(TimedConnection connection, Collection<String> names) throws SQLException {
+        BoundSql query = statements(connection).unlockedRows(names);
+        return Set.copyOf(timed.query(connection, query, row -> LockRow.text(row, 1)));
     }
 
     boolean isOnGalera() {
@@ -159,21 +161,21 @@ final class MySqlTable {
     }
 
     /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. Returns whether it sent one. */
-    boolean create(Connection connection, Deadline deadline) throws SQLException {
-        if (structure(connection, deadline).exists()) {
+    boolean create(TimedConnection connection) throws SQLException {
+        if (structure(connection).exists()) {
             return false;
         }
-        MySqlSession.execute(connection, creation(name()));
+        PlainSql.execute(connection.jdbc(), creation(name()));
         return true;
     }
 
-    private TableStructure structure(Connection connection, Deadline deadline) throws SQLException {
-        BoundSql query = TableStructure.query(server(connection, deadline).database(), table.name());
-        return new TableStructure(timed.query(connection, query, deadline, TableStructure::part));
+    private TableStructure structure(TimedConnection connection) throws SQLException {
+        BoundSql query = TableStructure.query(server(connection).database(), table.name());
+        return new TableStructure(timed.query(connection, query, TableStructure::part));
     }
 
-    private Server server(Connection connection, Deadline deadline) throws SQLException {
-        return server.isPresent() ? server.get() : keepFirst(readServer(connection, deadline));
+    private Server server(TimedConnection connection) throws SQLException {
+        return server.isPresent() ? server.get() : keepFirst(readServer(connection));
     }
 
     private synchronized Server keepFirst(Server read) {
@@ -190,18 +192,18 @@ final class MySqlTable {
     }
 
     /** Prefers the database of the URL to the current one, because the application may have left a session in another. */
-    private Server readServer(Connection connection, Deadline deadline) throws SQLException {
+    private Server readServer(TimedConnection connection) throws SQLException {
         Optional<String> named = table.otherSchema().isPresent()
                 ? table.otherSchema()
-                : Optional.ofNullable(connection.getMetaData().getURL())
+                : Optional.ofNullable(connection.jdbc().getMetaData().getURL())
                         .map(DATABASE_OF_URL::matcher)
                         .filter(Matcher::matches)
                         .map(url -> URLDecoder.decode(url.group(1).replace("+", "%2B"), UTF_8));
-        if (MySqlNode.isGalera(connection)) {
+        if (MySqlNode.isGalera(connection.jdbc())) {
             onGalera = true;
             timed.awaitOtherNodes();
         }
-        return timed.query(connection, SETTINGS, deadline, row -> {
+        return timed.query(connection, SETTINGS, row -> {
                     if (row.getBoolean(4)) {
                         timed.cancelLateStatements();
                     }

@@ -3,11 +3,12 @@ package io.polylock.jdbc.internal.mysql;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.util.DriverDataSource;
-import io.polylock.jdbc.internal.connection.ConnectionProxy;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.DriverSocket;
-import io.polylock.jdbc.internal.connection.DriverUrl;
-import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.driver.ConnectionProxy;
+import io.polylock.jdbc.internal.driver.DriverClasses;
+import io.polylock.jdbc.internal.driver.DriverSocket;
+import io.polylock.jdbc.internal.driver.DriverUrl;
+import io.polylock.jdbc.internal.driver.UrlSyntax;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.JdbcUrl;
 import io.polylock.spi.BackendUrl;
@@ -58,9 +59,15 @@ public final class MySqlUrl implements DatabaseUrl {
             "prepStmtCacheSqlLimit", "4096",
             "useLocalSessionState", "true");
 
+    private static final Driver CONNECTOR_J = new Driver("com.mysql:mysql-connector-j", "com.mysql.cj.jdbc.Driver");
+    private static final Driver MARIADB = new Driver("org.mariadb.jdbc:mariadb-java-client", "org.mariadb.jdbc.Driver");
+
+    /** This module depends on neither driver, because of their licences, so it finds their classes by name. */
+    private record Driver(String artifact, String className) {}
+
     private final JdbcUrl url;
     private final DriverUrl driverUrl;
-    private final MySqlDriver driver;
+    private final Driver driver;
 
     /**
      * Parses a URL.
@@ -80,8 +87,11 @@ public final class MySqlUrl implements DatabaseUrl {
             throw new IllegalArgumentException(
                     "a jdbc:" + driverUrl.subprotocol() + " URL must name a database, as in //host:3306/shop");
         }
-        this.driver = driverUrl.subprotocol().equals("mysql") ? MySqlDriver.CONNECTOR_J : MySqlDriver.MARIADB;
-        driver.requirePresent();
+        this.driver = driverUrl.subprotocol().equals("mysql") ? CONNECTOR_J : MARIADB;
+        if (DriverClasses.find(driver.className()).isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the driver for this jdbc URL is not on the class path; add " + driver.artifact());
+        }
     }
 
     @Override
@@ -125,7 +135,7 @@ public final class MySqlUrl implements DatabaseUrl {
     private Connection setUp(Connection connection) throws SQLException {
         MySqlSession.setUp(connection);
         // HikariCP aborts the busy connections when it closes, and this driver would send KILL
-        return driver == MySqlDriver.MARIADB
+        return driver.equals(MARIADB)
                 ? ConnectionProxy.replacing(connection, "abort", () -> {
                     DriverSocket.close(connection);
                     connection.close();

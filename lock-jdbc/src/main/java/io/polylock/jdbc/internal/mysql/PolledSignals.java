@@ -3,12 +3,13 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DaemonThreads;
 import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.mysql.sql.Interest;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.TableSignals;
 import io.polylock.spi.Acquisition;
@@ -18,6 +19,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,9 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,8 +56,7 @@ final class PolledSignals implements TableSignals {
     private final SignalSubscriptions subscriptions = new SignalSubscriptions();
     private final Map<String, LeaseState> seen = new ConcurrentHashMap<>();
     private final Map<String, Deadline> leftToOthers = new ConcurrentHashMap<>();
-    private final ScheduledThreadPoolExecutor poller =
-            new ScheduledThreadPoolExecutor(1, task -> DaemonThreads.create("polylock-jdbc-poll", task));
+
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private volatile boolean lastPollFailed;
 
@@ -76,8 +74,6 @@ final class PolledSignals implements TableSignals {
         this.executor = executor;
         this.interval = interval;
         this.pace = new PollPace(interval);
-        poller.setKeepAliveTime(1, TimeUnit.SECONDS);
-        poller.allowCoreThreadTimeOut(true);
     }
 
     @Override
@@ -106,15 +102,13 @@ final class PolledSignals implements TableSignals {
     /** Records an exclusive grant to this client, which needs no signal. The poll notices the start of a group. */
     @Override
     public Consumer<Acquisition> acquiring(LockRequest request) {
-        return answer -> answered(request, answer);
-    }
-
-    private void answered(LockRequest request, Acquisition answer) {
-        LockName lock = request.name();
-        if (!request.isRead() && answer instanceof Acquisition.Granted granted) {
-            pace.acquired(lock.value());
-            seen.replace(lock.value(), new LeaseState(granted.fencingToken().orElseThrow(), true));
-        }
+        String name = request.name().value();
+        return answer -> {
+            if (!request.isRead() && answer instanceof Acquisition.Granted granted) {
+                pace.acquired(name);
+                seen.replace(name, new LeaseState(granted.fencingToken().orElseThrow(), true));
+            }
+        };
     }
 
     /** The poll notices the end of a group. */
@@ -137,22 +131,16 @@ final class PolledSignals implements TableSignals {
         }
     }
 
-    @Override
-    public void close() {
-        poller.shutdownNow();
-    }
-
     private void signalInBackground(String name) {
-        executor.runInBackground(() -> subscriptions.released(name));
+        executor.background().start(() -> subscriptions.released(name));
     }
 
     private void schedule(Duration delay) {
-        if (isScheduled.compareAndSet(false, true)) {
-            try {
-                var unused = poller.schedule(this::pollAndSchedule, delay.toNanos(), TimeUnit.NANOSECONDS);
-            } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
-                isScheduled.set(false); // the manager also polls, at long intervals
-            }
+        BackendThreads threads = executor.threads();
+        if (isScheduled.compareAndSet(false, true)
+                && threads.after(delay, threads.pool("poll", 1), this::pollAndSchedule)
+                        .isEmpty()) {
+            isScheduled.set(false); // the manager also polls, at long intervals
         }
     }
 
@@ -216,7 +204,6 @@ final class PolledSignals implements TableSignals {
     }
 
     private Map<String, LockRow> read(List<String> names, Duration timeLimit) {
-        return executor.runSubscription(
-                Deadline.in(timeLimit), (connection, deadline) -> table.rows(connection, names, deadline));
+        return executor.runSubscription(Deadline.in(timeLimit), connection -> table.rows(connection, names));
     }
 }

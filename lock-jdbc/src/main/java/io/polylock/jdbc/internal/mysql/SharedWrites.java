@@ -3,8 +3,13 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.BoundSql;
+import io.polylock.jdbc.internal.mysql.sql.Interest;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
+import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
@@ -13,7 +18,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,30 +61,30 @@ record SharedWrites(
         Map<String, Decision<R>> run(List<LockRequest> sorted) throws SQLException;
     }
 
-    Map<String, Decision<Acquisition>> acquireAll(Connection connection, List<LockRequest> requests, Deadline deadline)
+    Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         return attempt(requests, MAY_BE_GRANTED, sorted -> {
             boolean isRead = sorted.get(0).isRead();
             BoundSql sql = isRead
-                    ? table.readStatements(connection, deadline).acquireAll(sorted, interest)
-                    : table.statements(connection, deadline).acquireAll(sorted, rows(sorted), interest);
-            long key = timed.update(connection, sql, onServer(sorted, deadline), deadline)
-                    .key();
+                    ? table.readStatements(connection).acquireAll(sorted, interest)
+                    : table.statements(connection).acquireAll(sorted, rows(sorted), interest);
+            long key =
+                    timed.update(connection, sql, onServer(connection, sorted)).key();
             return !isRead && isToken(key)
                     ? bySubject(sorted, request -> Decision.granted(request, key))
-                    : readResults(connection, sorted, key & ~MySqlStatements.CONTENDED, deadline);
+                    : readResults(connection, sorted, key & ~MySqlStatements.CONTENDED);
         });
     }
 
     /** A result is {@link ReleaseResult#OTHERS_WAIT} for a reader if its group keeps other entries. */
-    Map<String, Decision<ReleaseResult>> releaseAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+    Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
         return attempt(requests, MAY_BE_RELEASED, sorted -> {
             boolean isRead = sorted.get(0).isRead();
             BoundSql sql = isRead
-                    ? table.readStatements(connection, deadline).releaseAll(sorted, rows(sorted))
-                    : table.statements(connection, deadline).releaseAll(sorted, rows(sorted));
-            TimedStatements.Reply reply = timed.update(connection, sql, onServer(sorted, deadline), deadline);
+                    ? table.readStatements(connection).releaseAll(sorted, rows(sorted))
+                    : table.statements(connection).releaseAll(sorted, rows(sorted));
+            TimedStatements.Reply reply = timed.update(connection, sql, onServer(connection, sorted));
             Map<String, Decision<ReleaseResult>> released = new HashMap<>();
             for (int i = 0; i < sorted.size(); i++) {
                 long bits = (reply.key() >> (2 * i)) & 3;
@@ -119,18 +123,18 @@ record SharedWrites(
 
     /** @param start the time of the statement that has acquired the locks */
     private Map<String, Decision<Acquisition>> readResults(
-            Connection connection, List<LockRequest> requests, long start, Deadline deadline) {
+            TimedConnection connection, List<LockRequest> requests, long start) {
         List<String> names =
                 new ArrayList<>(requests.stream().map(SharedWrites::name).toList());
         names.addAll(Collections.nCopies(rows(requests) - names.size(), names.get(0)));
         try {
-            Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)), deadline);
+            Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)));
             return bySubject(requests, request -> Optional.ofNullable(rows.get(name(request)))
                     .flatMap(row -> decide(request, row, start))
                     .orElseGet(Decision.Undecided::new));
         } catch (SQLException | LockBackendException e) {
             SafeLog.log(Level.DEBUG, "the results of a shared statement were not read", e);
-            BorrowedConnection.abort(connection); // the answer may still arrive
+            LentConnection.abort(connection.jdbc()); // the answer may still arrive
             return bySubject(requests, request -> MAY_BE_GRANTED);
         }
     }
@@ -156,10 +160,12 @@ record SharedWrites(
     }
 
     /** The tokens are from the start of the statement, so it must end before a row that another client adds meanwhile can be deleted. */
-    Deadline onServer(List<LockRequest> requests, Deadline deadline) {
+    Deadline onServer(TimedConnection connection, List<LockRequest> requests) {
         Duration shortest =
                 Collections.min(requests.stream().map(LockRequest::answerWithin).toList());
-        return deadline.within(Collections.max(List.of(LEAST_WAIT, shortest.dividedBy(2))))
+        return connection
+                .deadline()
+                .within(Collections.max(List.of(LEAST_WAIT, shortest.dividedBy(2))))
                 .within(retention.minus(LEAST_WAIT));
     }
 

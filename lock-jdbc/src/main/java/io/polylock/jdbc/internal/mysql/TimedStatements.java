@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Cancellation;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.NotSentException;
-import io.polylock.jdbc.internal.connection.Watchdog;
-import io.polylock.jdbc.internal.table.RowMapper;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.NotSentException;
+import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.BoundSql;
+import io.polylock.jdbc.internal.operation.Cancellation;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock.Scheduled;
+import io.polylock.spi.support.BackendThreads;
 import java.math.BigDecimal;
-import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Runs statements so that they end on the server before their client gives up. A statement that waits for a row does not notice a closed
@@ -35,7 +39,7 @@ final class TimedStatements {
     private static final int LIMIT_BITS = 3;
 
     private final ConnectionErrors errors;
-    private final Watchdog watchdog = new Watchdog();
+    private final BackendThreads threads;
     private volatile boolean cancels;
     private volatile String ofGalera = "";
 
@@ -51,7 +55,8 @@ final class TimedStatements {
         T run(PreparedStatement statement) throws SQLException;
     }
 
-    TimedStatements(ConnectionErrors errors) {
+    TimedStatements(ConnectionErrors errors, BackendThreads threads) {
+        this.threads = threads;
         this.errors = errors;
     }
 
@@ -65,13 +70,13 @@ final class TimedStatements {
         ofGalera = "wsrep_sync_wait = 7, ";
     }
 
-    Reply update(Connection connection, BoundSql sql, Deadline deadline) throws SQLException {
-        return update(connection, sql, deadline, deadline);
+    Reply update(TimedConnection connection, BoundSql sql) throws SQLException {
+        return update(connection, sql, connection.deadline());
     }
 
     /** Ends a wait on the server at an earlier time than the wait for the reply. */
-    Reply update(Connection connection, BoundSql sql, Deadline onServer, Deadline deadline) throws SQLException {
-        return run(connection, sql, onServer, deadline, statement -> {
+    Reply update(TimedConnection connection, BoundSql sql, Deadline onServer) throws SQLException {
+        return run(connection, sql, onServer, statement -> {
             int count = statement.executeUpdate();
             try (ResultSet keys = statement.getGeneratedKeys()) {
                 return new Reply(count, keys.next() ? keys.getLong(1) : 0);
@@ -79,22 +84,24 @@ final class TimedStatements {
         });
     }
 
-    <T> List<T> query(Connection connection, BoundSql sql, Deadline deadline, RowMapper<T> mapper) throws SQLException {
-        return run(connection, sql, deadline, deadline, statement -> mapper.readAll(statement.executeQuery()));
+    <T> List<T> query(TimedConnection connection, BoundSql sql, RowMapper<T> mapper) throws SQLException {
+        return run(connection, sql, connection.deadline(), statement -> mapper.readAll(statement.executeQuery()));
     }
 
-    private <T> T run(Connection connection, BoundSql sql, Deadline onServer, Deadline deadline, Execution<T> execution)
+    private <T> T run(TimedConnection connection, BoundSql sql, Deadline onServer, Execution<T> execution)
             throws SQLException {
-        if (deadline.hasPassed()) {
+        if (connection.deadline().hasPassed()) {
             throw errors.deadlinePassed();
         }
-        try (PreparedStatement statement = prepare(connection, limitOfMariaDb(onServer) + sql.text(), deadline)) {
+        try (PreparedStatement statement = prepare(connection, limitOfMariaDb(onServer) + sql.text())) {
             int index = 0;
             for (Object value : sql.values()) {
                 statement.setObject(++index, value);
             }
-            if (deadline.hasPassed()) { // Connector/J hides a timeout while it prepares, although it closes its socket
-                BorrowedConnection.abort(connection);
+            if (connection
+                    .deadline()
+                    .hasPassed()) { // Connector/J hides a timeout while it prepares, although it closes its socket
+                LentConnection.abort(connection.jdbc());
             }
             if (onServer.hasPassed()) { // a cancel request would arrive before the statement
                 throw errors.deadlinePassed();
@@ -103,23 +110,28 @@ final class TimedStatements {
                 return execution.run(statement);
             }
             Statement ofDriver = unwrap(statement);
-            Deadline cancel = Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3));
-            Watchdog.Watch watch = watchdog.start(cancel, () -> Cancellation.start(ofDriver::cancel));
+            AtomicBoolean isOver = new AtomicBoolean();
+            Optional<Scheduled> timeout =
+                    threads.atDeadline(Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3)), () -> {
+                        if (!isOver.getAndSet(true)) {
+                            var unused = Cancellation.start(threads, ofDriver::cancel);
+                        }
+                    });
             try {
                 return execution.run(statement);
             } finally {
-                if (!watch.end()) {
-                    BorrowedConnection.abort(connection);
+                timeout.ifPresent(Scheduled::cancel);
+                if (isOver.getAndSet(true)) {
+                    LentConnection.abort(connection.jdbc());
                 }
             }
         }
     }
 
-    private static PreparedStatement prepare(Connection connection, String text, Deadline deadline)
-            throws NotSentException {
+    private static PreparedStatement prepare(TimedConnection connection, String text) throws NotSentException {
         try {
-            BorrowedConnection.limitWait(connection, deadline);
-            return connection.prepareStatement(text, Statement.RETURN_GENERATED_KEYS);
+            connection.limitWait();
+            return connection.jdbc().prepareStatement(text, Statement.RETURN_GENERATED_KEYS);
         } catch (SQLException e) {
             throw new NotSentException(e);
         }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The statements, errors and release signals of MySQL and MariaDB. */
+/**
+ * Runs the operations on MySQL and MariaDB. Their URLs, sessions, errors, time limits and polled release signals belong here, and the text
+ * of the statements in {@code sql}.
+ */
 @NullMarked
 package io.polylock.jdbc.internal.mysql;
 

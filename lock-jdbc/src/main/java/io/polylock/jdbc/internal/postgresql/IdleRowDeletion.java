@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
-import io.polylock.spi.Deadline;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -17,19 +17,12 @@ record IdleRowDeletion(PostgresTable table) implements IdleRowCleanup.Step {
     private static final int BATCH = 1_000;
 
     @Override
-    public IdleRowCleanup.Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
+    public IdleRowCleanup.Batch deleteAfter(TimedConnection connection, String after, Duration unusedFor)
             throws SQLException {
-        Map<String, Object> parameters = Map.of(
-                "after",
-                after,
-                "limit",
-                BATCH,
-                "retention",
-                TimeUnit.MICROSECONDS.convert(unusedFor),
-                "lockTimeout",
-                LockSql.lockTimeout(deadline));
-        return table.statement(LockSql.DELETE_IDLE)
-                .execute(connection, parameters, IdleRowDeletion::batch)
+        Map<String, Object> parameters =
+                Map.of("after", after, "limit", BATCH, "retention", TimeUnit.MICROSECONDS.convert(unusedFor));
+        return table.statement(connection, LockSql.DELETE_IDLE)
+                .row(parameters, IdleRowDeletion::batch)
                 .orElseThrow();
     }
 

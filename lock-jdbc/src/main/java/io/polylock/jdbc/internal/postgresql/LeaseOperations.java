@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import static io.polylock.jdbc.internal.postgresql.PostgresBatchRenewal.texts;
-
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.Parameters;
+import io.polylock.jdbc.internal.postgresql.sql.RowReader;
+import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,61 +46,53 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
 
     private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
     private final PostgresTable table;
-    private final PostgresErrors errors;
+    private final ConnectionErrors errors;
 
     /** The id of this client in the column {@code waiters}. */
     private final Supplier<String> ownWaiterId;
 
-    LeaseOperations(PostgresTable table, PostgresErrors errors, Supplier<String> ownWaiterId) {
+    LeaseOperations(PostgresTable table, ConnectionErrors errors, Supplier<String> ownWaiterId) {
         this.ownWaiterId = ownWaiterId;
         this.table = table;
         this.errors = errors;
     }
 
     @Override
-    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {
         if (recentlyReleased.remove(request.name())) {
-            Optional<Acquisition> result = reacquire(connection, request, deadline);
+            Optional<Acquisition> result = reacquire(connection, request);
             if (result.isPresent()) {
                 return result.get();
             }
-            if (deadline.hasPassed()) {
-                throw errors.general().deadlinePassed();
+            if (connection.deadline().hasPassed()) {
+                throw errors.deadlinePassed();
             }
-            BorrowedConnection.limitWait(connection, deadline);
+            connection.limitWait();
         }
-        return granted(
-                request,
-                table.checked(connection, LockSql.ACQUIRE)
-                        .execute(
-                                connection,
-                                parameters(request, LockSql.lockTimeout(deadline)),
-                                RowReader::exclusiveAcquisition));
+        NamedStatement statement = table.checked(connection, LockSql.ACQUIRE);
+        return granted(request, statement.row(Parameters.of(request), RowReader::exclusiveAcquisition));
     }
 
     @Override
-    public Acquisition handOver(Connection connection, OwnerToken giver, LockRequest request, Deadline deadline)
-            throws SQLException {
-        NamedStatement statement = table.checked(connection, LockSql.HAND_OVER);
-        Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
+    public Acquisition handOver(TimedConnection connection, OwnerToken giver, LockRequest heir) throws SQLException {
+        Map<String, Object> parameters = Parameters.of(heir);
         parameters.put("giver", giver.value());
-        return granted(request, statement.execute(connection, parameters, RowReader::acquisition));
+        return granted(heir, table.checked(connection, LockSql.HAND_OVER).row(parameters, RowReader::acquisition));
     }
 
     @Override
-    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    public Ownership renew(TimedConnection connection, LockRequest request) throws SQLException {
         return table.checked(connection, LockSql.RENEW)
-                .execute(connection, parameters(request, LockSql.lockTimeout(deadline)), RowReader::ownership)
+                .row(Parameters.of(request), RowReader::ownership)
                 .orElse(Ownership.ABSENT);
     }
 
     @Override
-    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        NamedStatement statement = table.checked(connection, LockSql.RELEASE);
-        Map<String, Object> parameters = new HashMap<>(parameters(request, LockSql.lockTimeout(deadline)));
+    public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
+        Map<String, Object> parameters = Parameters.of(request);
         parameters.put("releaser", ownWaiterId.get());
-        ReleaseResult result = statement
-                .execute(connection, parameters, RowReader::releaseResult)
+        ReleaseResult result = table.checked(connection, LockSql.RELEASE)
+                .row(parameters, RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
         if (result == ReleaseResult.NOBODY_WAITS || result == ReleaseResult.ONLY_RELEASER_WAITS) {
             recentlyReleased.add(request.name());
@@ -109,50 +101,42 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
     }
 
     @Override
-    public Map<String, Decision<Acquisition>> acquireAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        Map<String, LockRequest> byName = requests.stream()
-                .collect(Collectors.toMap(request -> request.name().value(), request -> request));
+    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        Map<String, LockRequest> byName =
+                requests.stream().collect(Collectors.toMap(Decision::subject, request -> request));
+        RowMapper<Decision<Acquisition>> decision = row -> row.getBoolean("granted")
+                ? Decision.granted(Objects.requireNonNull(byName.get(row.getString("subject"))), row.getLong("token"))
+                : Decision.heldBy(
+                        row.getString("holder"),
+                        RowReader.exclusiveAcquisition(row).orElseThrow());
         return table.checked(connection, LockSql.ACQUIRE_ALL)
-                .executeBySubject(
-                        connection,
-                        toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                        row -> row.getBoolean("granted")
-                                ? Decision.granted(
-                                        Objects.requireNonNull(byName.get(row.getString("subject"))),
-                                        row.getLong("token"))
-                                : Decision.heldBy(
-                                        row.getString("holder"),
-                                        RowReader.exclusiveAcquisition(row).orElseThrow()));
+                .waitingBriefly()
+                .bySubject(Parameters.ofAll(requests), decision);
     }
 
     @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        NamedStatement statement = table.checked(connection, LockSql.RELEASE_ALL);
-        Map<String, Object> parameters = Map.of(
-                "names", texts(requests, request -> request.name().value()),
-                "keys", texts(requests, PostgresBatchRenewal::key),
-                "releaser", ownWaiterId.get(),
-                "lockTimeout", LockSql.lockTimeout(deadline));
-        return statement.executeBySubject(connection, parameters, row -> Decision.of(RowReader.releaseResult(row)));
+    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        Map<String, Object> parameters = Parameters.toRelease(requests, ownWaiterId.get());
+        return table.checked(connection, LockSql.RELEASE_ALL)
+                .bySubject(parameters, row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     /**
      * Acquires a lock that this client released last, by a shorter statement. Returns empty, and has changed nothing, if the other
      * statement must decide.
      */
-    private Optional<Acquisition> reacquire(Connection connection, LockRequest request, Deadline deadline)
-            throws SQLException {
+    private Optional<Acquisition> reacquire(TimedConnection connection, LockRequest request) throws SQLException {
         Duration longestWait = request.ttl().dividedBy(TTL_PARTS);
-        String lockTimeout = LockSql.lockTimeout(deadline.within(longestWait));
         try {
             return table.checked(connection, LockSql.REACQUIRE)
-                    .execute(connection, parameters(request, lockTimeout), RowReader::conclusiveAcquisition)
+                    .waitingUntil(connection.deadline().within(longestWait))
+                    .row(Parameters.of(request), RowReader::conclusiveAcquisition)
                     .flatMap(Function.identity());
         } catch (SQLException e) {
             // the other statement may wait for the row longer, because that does not shorten its lease
-            if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > longestWait.toNanos()) {
+            if (PostgresErrors.isRowLocked(e) && connection.deadline().remainingNanos() > longestWait.toNanos()) {
                 return Optional.empty();
             }
             throw e;
@@ -163,26 +147,6 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
         return row
                 // a concurrent request acquired the lock during this statement, so the engine asks again at once
                 .orElse(Optional.of(new Acquisition.Contended(Optional.of(Duration.ZERO))))
-                .orElseThrow(
-                        () -> errors.general().tokensExhausted(request.name().value()));
-    }
-
-    /** The parameters of a statement that acquires several leases. */
-    static Map<String, Object> toAcquire(List<LockRequest> requests, Deadline waitEnd) {
-        return Map.of(
-                "names", texts(requests, request -> request.name().value()),
-                "owners", texts(requests, request -> request.owner().value()),
-                "labels", texts(requests, LockRequest::label),
-                "ttls", requests.stream().mapToLong(LockRequest::ttlMicros).toArray(),
-                "lockTimeout", LockSql.lockTimeout(waitEnd));
-    }
-
-    static Map<String, Object> parameters(LockRequest request, String lockTimeout) {
-        return Map.of(
-                "name", request.name().value(),
-                "owner", request.owner().value(),
-                "label", request.label(),
-                "ttl", request.ttlMicros(),
-                "lockTimeout", lockTimeout);
+                .orElseThrow(() -> errors.tokensExhausted(request.name().value()));
     }
 }

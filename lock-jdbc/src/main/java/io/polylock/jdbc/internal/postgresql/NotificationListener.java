@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.DaemonThreads;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.DirectConnection;
-import io.polylock.jdbc.internal.connection.ExpiringFlag;
-import io.polylock.jdbc.internal.connection.PoolState;
+import io.polylock.internal.support.Backoff;
+import io.polylock.jdbc.internal.driver.ExpiringFlag;
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.pool.DirectConnection;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.sql.DataSource;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
@@ -36,8 +39,6 @@ final class NotificationListener implements AutoCloseable {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
     private static final Duration CONNECT_WITHIN = Duration.ofSeconds(30);
-    private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long LONGEST_PAUSE_MILLIS = 5_000;
 
     /** Receives the events of the connection, on its thread. */
     interface Handler {
@@ -54,28 +55,32 @@ final class NotificationListener implements AutoCloseable {
         boolean isNeeded();
     }
 
-    private final DataSource dataSource;
-    private final PoolState pool;
+    private final ConnectionSource source;
+    private final LockClock.Pause pause;
     private final String clientId;
     private final PostgresErrors errors;
     private final Handler handler;
 
     /** Set while a proxy is known to be between, so that a subscription does not wait for another attempt to connect. */
-    private final ExpiringFlag behindProxy = new ExpiringFlag(Duration.ofMinutes(1));
+    private final ExpiringFlag behindProxy = new ExpiringFlag();
 
     /** Whether a connection was lost since the thread started. Used by the thread only. */
     private boolean reconnecting;
 
-    // guarded by this
+    @GuardedBy("this")
     private CompletableFuture<String> waiterId = new CompletableFuture<>();
-    private Optional<Thread> thread = Optional.empty();
-    private Optional<BorrowedConnection> connection = Optional.empty();
-    private boolean closed;
 
-    NotificationListener(
-            DataSource dataSource, PoolState pool, String clientId, PostgresErrors errors, Handler handler) {
-        this.dataSource = dataSource;
-        this.pool = pool;
+    @GuardedBy("this")
+    private boolean isRunning;
+
+    @GuardedBy("this")
+    private Optional<BorrowedConnection> connection = Optional.empty();
+
+    private volatile boolean closed;
+
+    NotificationListener(ConnectionSource source, String clientId, PostgresErrors errors, Handler handler) {
+        this.source = source;
+        this.pause = source.threads().clock().newPause();
         this.clientId = clientId;
         this.errors = errors;
         this.handler = handler;
@@ -105,9 +110,11 @@ final class NotificationListener implements AutoCloseable {
             if (e.getCause() instanceof LockBackendException failure) {
                 throw new LockBackendException(failure.outcome(), String.valueOf(failure.getMessage()), failure);
             }
-            throw pool.noConnection(errors.general(), e.getCause() == null ? e : e.getCause());
+            throw source.pool().noConnection(errors.general(), e.getCause() == null ? e : e.getCause());
         } catch (TimeoutException e) {
-            throw errors.general().noConnectionInTime(" for release signals");
+            throw errors.general().notConnected(" was available in time for release signals");
+        } catch (RejectedExecutionException e) {
+            throw errors.general().noThread(e);
         } catch (InterruptedException e) {
             throw errors.general().interrupted(e);
         }
@@ -127,45 +134,45 @@ final class NotificationListener implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        notifyAll();
+        pause.wake();
         abort();
     }
 
     /** Synchronized with {@link #unregister}, so that it never breaks a connection that the pool has got back. */
     private synchronized void abort() {
-        connection.ifPresent(borrowed -> borrowed.abortInBackground(BorrowedConnection::abort));
+        connection.ifPresent(borrowed -> borrowed.abortInBackground(source.threads(), LentConnection::abort));
     }
 
     private synchronized CompletableFuture<String> start() {
         if (closed) {
             throw new IllegalStateException("the connection for release signals is closed");
         }
-        if (thread.isEmpty()) {
-            Thread started = DaemonThreads.create("polylock-jdbc-signals", this::run);
-            started.start();
-            thread = Optional.of(started);
+        if (!isRunning) {
+            source.threads().pool("signals").execute(this::run);
+            isRunning = true;
         }
         return waiterId;
     }
 
     private void run() {
         reconnecting = false;
-        long pause = FIRST_PAUSE_MILLIS;
+        Backoff backoff = new Backoff(source.threads().clock());
         while (continues()) {
-            Deadline stable = Deadline.in(Duration.ofMillis(LONGEST_PAUSE_MILLIS));
+            Deadline stable = Deadline.in(Backoff.LONGEST);
             try {
                 listen();
                 // a subscription that began meanwhile is registered under the id of the closed connection
                 reconnecting = disconnected(new SQLException("the connection for release signals was idle"));
-                pause = FIRST_PAUSE_MILLIS;
+                backoff.reset();
             } catch (SQLException | RuntimeException e) {
                 reconnecting |= disconnected(e);
-                if (pool.isClosed()) {
+                if (source.pool().isClosed()) {
                     handler.dataSourceClosed();
                 }
-                pause = stable.hasPassed() ? FIRST_PAUSE_MILLIS : pause;
-                pause(pause);
-                pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+                if (stable.hasPassed()) {
+                    backoff.reset();
+                }
+                pause(backoff.next());
             }
         }
     }
@@ -175,7 +182,7 @@ final class NotificationListener implements AutoCloseable {
         if (!closed && handler.isNeeded()) {
             return true;
         }
-        thread = Optional.empty();
+        isRunning = false;
         disconnected(new SQLException("the connection for release signals is closed"));
         return false;
     }
@@ -183,7 +190,7 @@ final class NotificationListener implements AutoCloseable {
     /** Listens until the connection breaks or there is no subscription. */
     private void listen() throws SQLException {
         BorrowedConnection borrowed = new BorrowedConnection(DirectConnection.openOrBorrow(
-                dataSource, PostgresUrl.SYNTAX, PostgresErrors::isLoginDenied, Deadline.in(CONNECT_WITHIN)));
+                source.forListening(), PostgresUrl.SYNTAX, PostgresErrors::isLoginDenied, Deadline.in(CONNECT_WITHIN)));
         try {
             register(borrowed);
             Connection session = borrowed.connection();
@@ -192,7 +199,7 @@ final class NotificationListener implements AutoCloseable {
             }
             borrowed.prepare(Deadline.in(ANSWER_WITHIN));
             // before LISTEN, because a proxy that pools by transaction would leave that in a session of another client
-            String id = ServerProcess.of(session).orElseThrow(this::proxyBetween) + " " + clientId;
+            String id = PostgresSession.process(session).orElseThrow(this::proxyBetween) + " " + clientId;
             PostgresSession.execute(session, "LISTEN " + channel(clientId));
             String advisoryLock = SqlFragments.advisoryLock("'" + id + "'");
             PostgresSession.execute(session, "SELECT pg_catalog.pg_advisory_lock(" + advisoryLock + ")");
@@ -213,13 +220,13 @@ final class NotificationListener implements AutoCloseable {
     }
 
     private LockBackendException proxyBetween() {
-        behindProxy.set();
+        behindProxy.setFor(Duration.ofMinutes(1));
         return errors.proxyBetween();
     }
 
     private void receive(BorrowedConnection borrowed) throws SQLException {
         PGConnection driver = borrowed.connection().unwrap(PGConnection.class);
-        while (!isClosed()) {
+        while (!closed) {
             PGNotification[] notifications = driver.getNotifications(IDLE_MILLIS);
             if (notifications == null || notifications.length == 0) {
                 if (!handler.isNeeded()) {
@@ -261,18 +268,10 @@ final class NotificationListener implements AutoCloseable {
         return wasConnected;
     }
 
-    private synchronized boolean isClosed() {
-        return closed;
-    }
-
-    /** Waits for a random part of the time, or until this listener is closed. */
-    private synchronized void pause(long millis) {
-        long end = System.nanoTime()
-                + TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextLong(millis / 2, millis + 1));
+    /** Ends early if this listener is closed. */
+    private void pause(Duration time) {
         try {
-            for (long left = end - System.nanoTime(); !closed && left > 0; left = end - System.nanoTime()) {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-            }
+            pause.await(time);
         } catch (InterruptedException e) {
             closed = true; // only an application that ends all threads of its JVM interrupts this one
         }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.spi.ReadLeases;
 
 /** Assembles the parts of a backend for PostgreSQL. */
 public final class PostgresDatabase {
@@ -19,18 +20,17 @@ public final class PostgresDatabase {
     public static DatabaseParts parts(
             ConnectionSource connections, OperationExecutor executor, LockTable name, String server) {
         PostgresErrors errors = new PostgresErrors(name, server);
-        PostgresTable table = new PostgresTable(name, new ServerCapabilities(name, errors));
+        PostgresTable table = new PostgresTable(name, errors);
         var signals = new PostgresReleaseSignals(connections, table, executor, errors);
         return new DatabaseParts(
-                server + ", table " + name,
-                new PostgresDialect(errors, table.capabilities(), name),
-                new LeaseOperations(table, errors, signals::ownWaiterId),
+                new PostgresDialect(errors, table),
+                new LeaseOperations(table, errors.general(), signals::ownWaiterId),
                 new ReadOperations(table, errors.general(), signals::notifyEach),
-                new PostgresBatchRenewal(table, executor, errors),
-                (repeated, deadline) -> {},
+                ReadLeases.MAX_READERS,
+                new PostgresBatchRenewal(table, executor, errors.general()),
                 signals,
                 new PostgresInspection(table, signals::ownWaiterId),
                 new IdleRowDeletion(table),
-                new TableCreation(name, executor, errors)::run);
+                new TableCreation(table, executor, errors)::run);
     }
 }

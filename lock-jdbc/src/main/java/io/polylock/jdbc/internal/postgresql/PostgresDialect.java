@@ -3,15 +3,19 @@ package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Cancellation;
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.Dialect;
-import io.polylock.jdbc.internal.connection.PendingOperation;
-import io.polylock.jdbc.internal.connection.RunningStatement;
-import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.SqlAction;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
+import io.polylock.jdbc.internal.operation.Dialect;
+import io.polylock.jdbc.internal.operation.PendingOperation;
+import io.polylock.jdbc.internal.operation.RunningStatement;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +28,14 @@ import java.util.Set;
  * after a serialization failure or a deadlock, with the role of the login after a missing right, and as {@code READ WRITE} in a read-only
  * session. If the server itself is read-only, the connection is closed instead.
  */
-record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabilities, LockTable table)
-        implements Dialect {
+record PostgresDialect(PostgresErrors postgresErrors, PostgresTable table) implements Dialect {
+
+    /** Needs no right, because each role sees its own sessions. */
+    private static final String RUNNING =
+            """
+            SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
+            FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND datname = pg_catalog.current_database()
+            """;
 
     @Override
     public ConnectionErrors errors() {
@@ -44,13 +54,21 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
 
     /** Its time limit is the driver's {@code cancelSignalTimeout}. */
     @Override
-    public Optional<Cancellation.Request> cancellation(Connection connection) throws SQLException {
+    public Optional<SqlAction> cancellation(Connection connection) throws SQLException {
         return PostgresSession.driver(connection).map(driver -> driver.getQueryExecutor()::sendQueryCancel);
     }
 
+    /** Only their ages tell whose they are, because a proxy hides the process id. */
     @Override
     public List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return PostgresSession.runningStatements(connection, table.quoted());
+        return PlainSql.query(connection, RUNNING, row -> {
+                    Duration age = Duration.of((long) row.getDouble(3), ChronoUnit.MICROS);
+                    return new RunningStatement(row.getLong(1), String.valueOf(row.getString(2)), age, age);
+                })
+                .stream()
+                .filter(running -> running.text().contains(table.name().quoted())
+                        || running.text().equals(PostgresSession.COMMIT))
+                .toList();
     }
 
     @Override
@@ -62,10 +80,10 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
     @Override
     public <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) throws SQLException {
         Set<RetryStrategy> strategies = EnumSet.noneOf(RetryStrategy.class);
-        PostgresSession.Task<T> task = () -> pending.operation().run(borrowed.connection(), pending.deadline());
+        SqlSupplier<T> task = () -> pending.run(borrowed.connection());
         while (true) {
             try {
-                return strategies.isEmpty() ? task.run() : PostgresSession.inTransaction(borrowed, strategies, task);
+                return strategies.isEmpty() ? task.get() : PostgresSession.inTransaction(borrowed, strategies, task);
             } catch (SQLException e) {
                 Optional<RetryStrategy> strategy = RetryStrategy.after(e);
                 if (pending.deadline().hasPassed()
@@ -83,17 +101,17 @@ record PostgresDialect(PostgresErrors postgresErrors, ServerCapabilities capabil
     public LockBackendException statementFailed(Throwable failure) {
         LockBackendException converted = postgresErrors.statementFailed(failure);
         if (converted.outcome() == Outcome.REFUSED) {
-            capabilities.forget();
+            table.forget();
         }
         return converted;
     }
 
     private boolean canHelp(RetryStrategy strategy, BorrowedConnection borrowed, PendingOperation<?> pending) {
         if (strategy == RetryStrategy.WITHOUT_NOTIFICATION) {
-            capabilities.markNotificationQueueFull();
+            table.markNotificationQueueFull();
         }
         try {
-            BorrowedConnection.limitWait(borrowed.connection(), pending.deadline());
+            new TimedConnection(borrowed.connection(), pending.deadline()).limitWait();
             if (strategy == RetryStrategy.READ_WRITE && PostgresSession.isOnReadOnlyServer(borrowed.connection())) {
                 borrowed.markOutdated();
                 return false;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.RowReader;
 import io.polylock.jdbc.internal.table.Holders;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -21,30 +22,26 @@ import java.util.function.Supplier;
 record PostgresInspection(PostgresTable table, Supplier<String> ownWaiterId) implements Holders {
 
     @Override
-    public Optional<Holder> inspect(Connection connection, LockName name, Deadline deadline) throws SQLException {
-        return table.checked(connection, LockSql.INSPECT)
-                .execute(connection, Map.of("name", name.value()), RowReader::holder);
+    public Optional<Holder> inspect(TimedConnection connection, LockName name) throws SQLException {
+        return table.checked(connection, LockSql.INSPECT).row(Map.of("name", name.value()), RowReader::holder);
     }
 
     @Override
-    public Inspection.Page list(Connection connection, Optional<String> after, int limit, Deadline deadline)
-            throws SQLException {
+    public Inspection.Page list(TimedConnection connection, Optional<String> after, int limit) throws SQLException {
         List<Holder> holders = table.checked(connection, LockSql.LIST)
-                .executeForRows(connection, Map.of("after", after.orElse(""), "limit", limit), RowReader::holder);
+                .rows(Map.of("after", after.orElse(""), "limit", limit), RowReader::holder);
         return new Inspection.Page(
                 holders, holders.stream().skip(limit - 1).findFirst().map(Holder::name));
     }
 
     @Override
-    public Optional<Holder> revoke(Connection connection, LockName name, String ownerHint, Deadline deadline)
-            throws SQLException {
-        table.capabilities().check(connection);
+    public Optional<Holder> revoke(TimedConnection connection, LockName name, String ownerHint) throws SQLException {
+        table.check(connection);
         Map<String, Object> parameters = Map.of(
                 "name", name.value(),
                 "ownerHint", ownerHint,
-                "releaser", ownWaiterId.get(),
-                "lockTimeout", LockSql.lockTimeout(deadline));
-        return table.statement(table.capabilities().canNotify() ? LockSql.REVOKE_AND_NOTIFY : LockSql.REVOKE)
-                .execute(connection, parameters, RowReader::holder);
+                "releaser", ownWaiterId.get());
+        return table.statement(connection, table.canNotify() ? LockSql.REVOKE_AND_NOTIFY : LockSql.REVOKE)
+                .row(parameters, RowReader::holder);
     }
 }

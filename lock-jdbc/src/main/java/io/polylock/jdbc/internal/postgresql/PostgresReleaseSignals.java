@@ -9,8 +9,12 @@ import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.internal.support.SignalSubscriptions.Remaining;
 import io.polylock.internal.support.SignalSubscriptions.SignalMark;
 import io.polylock.internal.support.SignalSubscriptions.Subscriber;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.operation.BackgroundTasks;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.TableSignals;
 import io.polylock.spi.Acquisition;
@@ -61,9 +65,10 @@ final class PostgresReleaseSignals implements TableSignals {
     private static final Duration ROW_WAIT = Duration.ofMillis(400);
 
     private final PostgresTable table;
-    private final ServerCapabilities capabilities;
+
     private final PostgresErrors errors;
     private final OperationExecutor executor;
+    private final BackgroundTasks background;
     private final SignalSubscriptions subscriptions = new SignalSubscriptions();
     private final Set<Notification> queuedNotifications = ConcurrentHashMap.newKeySet();
 
@@ -86,12 +91,12 @@ final class PostgresReleaseSignals implements TableSignals {
     PostgresReleaseSignals(
             ConnectionSource connectionSource, PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
         this.table = table;
-        this.capabilities = table.capabilities();
+
         this.errors = errors;
         this.executor = executor;
+        this.background = executor.background();
         String clientId = OwnerToken.random().value().substring(0, CLIENT_ID_LENGTH);
-        this.listener = new NotificationListener(
-                connectionSource.forListening(), connectionSource.pool(), clientId, errors, new NotificationHandler());
+        this.listener = new NotificationListener(connectionSource, clientId, errors, new NotificationHandler());
     }
 
     @Override
@@ -100,11 +105,11 @@ final class PostgresReleaseSignals implements TableSignals {
         Deadline deadline = Deadline.in(answerWithin);
         Subscriber subscriber = subscriptions.add(lock.value(), signalListener);
         try {
-            if (!capabilities.mayNotify()) {
+            if (!table.mayNotify()) {
                 throw errors.mayNotNotify();
             }
             if (!register(lock, listener.awaitWaiterId(deadline), deadline)) {
-                executor.runInBackground(() -> subscriber.deliver(SignalListener::released));
+                background.start(() -> subscriber.deliver(SignalListener::released));
             }
             return () -> unsubscribe(subscriber);
         } catch (RuntimeException | Error e) {
@@ -149,14 +154,13 @@ final class PostgresReleaseSignals implements TableSignals {
         LockName lock = request.name();
         subscriptions.answered(lock.value(), before);
         if (unregistered.remove(lock)) {
-            executor.runInBackground(() -> listener.waiterId().ifPresent(id -> registerAgain(lock, id)));
+            background.start(() -> listener.waiterId().ifPresent(id -> registerAgain(lock, id)));
         }
         // readers do not change the order of the waiting clients
         boolean isTaken = answer instanceof Acquisition.Contended contended
                 && contended.freeIn().isPresent();
         if (!request.isRead() && before.pending() && notified.remove(lock.value()) && isTaken) {
-            executor.runInBackground(
-                    () -> listener.waiterId().ifPresent(id -> change(LockSql.MOVE_TO_FRONT, lock, id)));
+            background.start(() -> listener.waiterId().ifPresent(id -> change(LockSql.MOVE_TO_FRONT, lock, id)));
         }
     }
 
@@ -165,11 +169,11 @@ final class PostgresReleaseSignals implements TableSignals {
         LockName lock = request.name();
         if (!request.isRead()) {
             // Only a notification removes a waiter that has died.
-            boolean wakesOther = result == ReleaseResult.OTHERS_WAIT && capabilities.canNotify();
+            boolean wakesOther = result == ReleaseResult.OTHERS_WAIT && table.canNotify();
             contendedReleases.set(lock, Optional.of(TIME_TO_ASK).filter(time -> wakesOther));
         }
         switch (result) {
-            case ONLY_RELEASER_WAITS -> executor.runInBackground(() -> subscriptions.releasedForOwnCalls(lock.value()));
+            case ONLY_RELEASER_WAITS -> background.start(() -> subscriptions.releasedForOwnCalls(lock.value()));
             // an earlier release whose answer was lost may have freed the lock
             case OTHERS_WAIT, ABSENT ->
                 start(new Notification(request.isRead() ? ReadSql.NOTIFY_EACH : LockSql.NOTIFY_NEXT, lock));
@@ -188,7 +192,7 @@ final class PostgresReleaseSignals implements TableSignals {
      */
     private void start(Notification notification) {
         if (queuedNotifications.add(notification)) {
-            boolean queued = executor.runInBackground(() -> {
+            boolean queued = background.start(() -> {
                 queuedNotifications.remove(notification);
                 send(notification, Deadline.in(BACKGROUND_TIME_LIMIT));
             });
@@ -210,30 +214,21 @@ final class PostgresReleaseSignals implements TableSignals {
 
     /** Returns whether it has notified a client. */
     private boolean send(Notification notification, Deadline end) {
-        return executor.run(end, (connection, deadline) -> {
-            Map<String, Object> parameters = Map.of(
-                    "name",
-                    notification.lock().value(),
-                    "releaser",
-                    ownWaiterId(),
-                    "lockTimeout",
-                    LockSql.lockTimeout(deadline));
-            return capabilities.canNotify()
-                    && table.statement(notification.sql())
-                            .execute(connection, parameters, row -> true)
-                            .isPresent();
-        });
+        return executor.run(
+                end,
+                connection -> table.canNotify()
+                        && table.statement(connection, notification.sql())
+                                .row(
+                                        Map.of("name", notification.lock().value(), "releaser", ownWaiterId()),
+                                        row -> true)
+                                .isPresent());
     }
 
     /** Registers this client in the row of a lock, again if its id has changed meanwhile. Returns whether the lock is held. */
     private boolean register(LockName lock, String waiterId, Deadline deadline) {
+        RowMapper<Registration> reader = row -> new Registration(row.getBoolean("held"), row.getBoolean("listening"));
         Registration registration =
-                executor.runSubscription(deadline, (connection, untilDeadline) -> table.statement(LockSql.REGISTER)
-                        .execute(
-                                connection,
-                                parameters(lock, waiterId, untilDeadline),
-                                row -> new Registration(row.getBoolean("held"), row.getBoolean("listening")))
-                        .orElseThrow());
+                change(LockSql.REGISTER, lock, waiterId, deadline, reader).orElseThrow();
         if (!registration.listening()) {
             listener.reconnect(waiterId);
         }
@@ -262,7 +257,7 @@ final class PostgresReleaseSignals implements TableSignals {
             return;
         }
         LockName lock = new LockName(subscriber.lock());
-        executor.runInBackground(() -> {
+        background.start(() -> {
             unregister(lock, waiterId.get());
             if (remaining == Remaining.PENDING_SIGNAL) {
                 notifyNext(lock);
@@ -283,18 +278,14 @@ final class PostgresReleaseSignals implements TableSignals {
     }
 
     private void change(String sql, LockName lock, String waiterId) {
-        executor.runSubscription(Deadline.in(BACKGROUND_TIME_LIMIT), (connection, deadline) -> table.statement(sql)
-                .execute(connection, parameters(lock, waiterId, deadline), row -> true));
+        change(sql, lock, waiterId, Deadline.in(BACKGROUND_TIME_LIMIT), row -> true);
     }
 
-    private static Map<String, Object> parameters(LockName lock, String waiterId, Deadline deadline) {
-        return Map.of(
-                "name",
-                lock.value(),
-                "waiter",
-                waiterId,
-                "lockTimeout",
-                LockSql.lockTimeout(deadline.within(ROW_WAIT)));
+    /** Runs a statement that changes the waiting clients of a lock. */
+    private <T> Optional<T> change(String sql, LockName lock, String waiterId, Deadline deadline, RowMapper<T> reader) {
+        return executor.runSubscription(deadline, connection -> table.statement(connection, sql)
+                .waitingUntil(deadline.within(ROW_WAIT))
+                .row(Map.of("name", lock.value(), "waiter", waiterId), reader));
     }
 
     private final class NotificationHandler implements NotificationListener.Handler {
@@ -304,7 +295,7 @@ final class PostgresReleaseSignals implements TableSignals {
             notified.add(lock);
             if (!subscriptions.released(lock)) {
                 notified.remove(lock);
-                executor.runInBackground(() -> {
+                background.start(() -> {
                     LockName name = new LockName(lock);
                     listener.waiterId().ifPresent(waiterId -> unregister(name, waiterId));
                     notifyNext(name);
@@ -316,7 +307,7 @@ final class PostgresReleaseSignals implements TableSignals {
         @Override
         public void reconnected(String waiterId) {
             executor.validateConnections();
-            executor.runInBackground(() -> {
+            background.start(() -> {
                 subscriptions.locks().forEach(lock -> registerAgain(new LockName(lock), waiterId));
                 subscriptions.gap(lock -> true);
             });

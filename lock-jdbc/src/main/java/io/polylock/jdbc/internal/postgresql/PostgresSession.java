@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
-import io.polylock.jdbc.internal.connection.Node;
-import io.polylock.jdbc.internal.connection.RunningStatement;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.hosts.Node;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
+import io.polylock.spi.LockClock;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
-import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
 
@@ -25,7 +25,7 @@ final class PostgresSession {
     private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
     /** The comment tells it from the commits of the application. */
-    private static final String COMMIT = "COMMIT /* polylock */";
+    static final String COMMIT = "COMMIT /* polylock */";
 
     private static final String IS_READ_ONLY_SERVER =
             """
@@ -45,18 +45,6 @@ final class PostgresSession {
 
     private static final String HAS_NOT_WRITTEN = "SELECT pg_catalog.txid_current_if_assigned() IS NULL";
 
-    /** Needs no right, because each role sees its own sessions. */
-    private static final String RUNNING =
-            """
-            SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
-            FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND datname = pg_catalog.current_database()
-            """;
-
-    /** A task in a transaction. */
-    interface Task<T> {
-        T run() throws SQLException;
-    }
-
     private PostgresSession() {}
 
     /**
@@ -69,8 +57,8 @@ final class PostgresSession {
         if (state != TransactionState.OPEN || connection.getAutoCommit()) {
             return state == TransactionState.IDLE;
         }
-        return BorrowedConnection.probe(connection, () -> {
-            if (isTrue(connection, HAS_NOT_WRITTEN)) {
+        return TimedConnection.probe(connection, () -> {
+            if (PlainSql.isTrue(connection, HAS_NOT_WRITTEN)) {
                 connection.commit();
             }
             return isIdle(connection);
@@ -93,51 +81,46 @@ final class PostgresSession {
 
     /** Whether the server is a standby, or read-only by the configuration of the server, the database or the user. */
     static boolean isOnReadOnlyServer(Connection connection) throws SQLException {
-        return isTrue(connection, IS_READ_ONLY_SERVER);
+        return PlainSql.isTrue(connection, IS_READ_ONLY_SERVER);
     }
 
     /** The time of its start tells one server from another. */
-    static Node node(Connection connection) throws SQLException {
+    static Node node(Connection connection, LockClock client) throws SQLException {
         Node.Role role = isOnReadOnlyServer(connection) ? Node.Role.FOLLOWER : Node.Role.WRITER;
         long timeline = role == Node.Role.WRITER ? timeline(connection) : 0;
-        long asked = System.nanoTime();
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(SERVER)) {
-            row.next();
-            Node.Clock clock = Node.Clock.read(asked, (long) row.getDouble(2));
+        long asked = client.nanoTime();
+        RowMapper<Node> node = row -> {
+            Node.Clock clock = Node.Clock.between(asked, (long) row.getDouble(2), client.nanoTime());
             Node.Commits commits = row.getBoolean(3) ? Node.Commits.WITH_REPLICA : Node.Commits.ALONE;
             return new Node(
                     role, commits, row.getString(1), Optional.empty(), "", (long) row.getDouble(1), timeline, clock);
-        }
+        };
+        return PlainSql.query(connection, SERVER, node).get(0);
     }
 
     private static long timeline(Connection connection) {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(TIMELINE)) {
-            return row.next() ? Long.parseLong(row.getString(1).substring(0, 8), 16) : 0;
+        try {
+            String file = PlainSql.query(connection, TIMELINE, row -> row.getString(1))
+                    .get(0);
+            return Long.parseLong(file.substring(0, 8), 16);
         } catch (SQLException notOffered) {
             return 0; // a broken connection fails again at the next statement
         }
     }
 
-    /** Reads the running statements on a table. Only their ages tell whose they are, because a proxy hides the process id. */
-    static List<RunningStatement> runningStatements(Connection connection, String table) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(RUNNING)) {
-            List<RunningStatement> running = new ArrayList<>();
-            while (rows.next()) {
-                Duration age = Duration.of((long) rows.getDouble(3), ChronoUnit.MICROS);
-                String text = String.valueOf(rows.getString(2));
-                if (text.contains(table) || text.equals(COMMIT)) {
-                    running.add(new RunningStatement(rows.getLong(1), age, age));
-                }
-            }
-            return running;
-        }
+    /**
+     * The id of the server process. Empty if a proxy that may change the process is between: then the id that the connection got when it
+     * was opened is not the id that the process reports.
+     */
+    static Optional<Integer> process(Connection connection) throws SQLException {
+        int idAtOpening = connection.unwrap(PGConnection.class).getBackendPID();
+        return PlainSql.query(connection, "SELECT pg_catalog.pg_backend_pid()", row -> row.getInt(1)).stream()
+                .filter(id -> id == idAtOpening)
+                .findAny();
     }
 
     /** Runs a task in a READ COMMITTED transaction that begins with the settings of some retry strategies. */
-    static <T> T inTransaction(BorrowedConnection borrowed, Set<RetryStrategy> strategies, Task<T> task)
+    static <T> T inTransaction(BorrowedConnection borrowed, Set<RetryStrategy> strategies, SqlSupplier<T> task)
             throws SQLException {
         try {
             execute(
@@ -145,7 +128,7 @@ final class PostgresSession {
                     Stream.concat(Stream.of(BEGIN), strategies.stream().map(RetryStrategy::setting))
                             .filter(command -> !command.isEmpty())
                             .collect(Collectors.joining("; ")));
-            T result = task.run();
+            T result = task.get();
             execute(borrowed.connection(), COMMIT);
             return result;
         } catch (SQLException | RuntimeException e) {
@@ -158,13 +141,6 @@ final class PostgresSession {
         try (Statement statement = connection.createStatement()) {
             statement.execute(command);
             StandbyWait.requireCompleted(statement);
-        }
-    }
-
-    private static boolean isTrue(Connection connection, String query) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            return row.next() && row.getBoolean(1);
         }
     }
 

@@ -2,8 +2,8 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import com.zaxxer.hikari.util.DriverDataSource;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.driver.UrlSyntax;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.JdbcUrl;
 import io.polylock.spi.BackendUrl;

@@ -1,23 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.connection.ConnectionErrors;
-import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.postgresql.sql.Parameters;
+import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
+import io.polylock.jdbc.internal.postgresql.sql.RowReader;
+import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.GroupFormat;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Acquires, renews and releases readers. One reader takes the same statement as many. Thread-safe.
@@ -28,60 +32,54 @@ record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<Loc
         implements LeaseStatements.OfReaders {
 
     /** The TTL that removes a reader. */
-    private static final long NO_TTL = 0;
+    private static final Function<LockRequest, Long> NO_TTL = reader -> 0L;
 
     @Override
-    public Acquisition acquire(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        table.capabilities().checkForReaders(connection);
-        return table.statement(ReadSql.ACQUIRE)
-                .execute(connection, LeaseOperations.toAcquire(List.of(request), deadline), this::acquisition)
+    public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {
+        table.checkForReaders(connection);
+        return table.statement(connection, ReadSql.ACQUIRE)
+                .row(Parameters.ofAll(List.of(request)), this::acquisition)
                 .orElse(Optional.of(GroupFormat.ASK_AGAIN))
                 .orElseThrow(() -> errors.tokensExhausted(request.name().value()));
     }
 
     @Override
-    public Map<String, Decision<Acquisition>> acquireAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
-        table.capabilities().checkForReaders(connection);
-        return table.statement(ReadSql.ACQUIRE)
-                .executeBySubject(
-                        connection,
-                        LeaseOperations.toAcquire(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                        row -> acquisition(row).map(Decision::of).orElseGet(Decision.Undecided::new));
+    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        table.checkForReaders(connection);
+        RowMapper<Decision<Acquisition>> decision =
+                row -> acquisition(row).map(Decision::of).orElseGet(Decision.Undecided::new);
+        return table.statement(connection, ReadSql.ACQUIRE)
+                .waitingBriefly()
+                .bySubject(Parameters.ofAll(requests), decision);
     }
 
     @Override
-    public Ownership renew(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    public Ownership renew(TimedConnection connection, LockRequest request) throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
-                .execute(
-                        connection,
-                        PostgresBatchRenewal.parameters(List.of(request), LockRequest::ttlMicros, deadline),
-                        RowReader::ownership)
+                .row(Parameters.toChange(List.of(request), LockRequest::ttlMicros), RowReader::ownership)
                 .orElse(Ownership.ABSENT);
     }
 
     @Override
-    public ReleaseResult release(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
+    public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
-                .execute(connection, toRelease(List.of(request), deadline), RowReader::releaseResult)
+                .row(Parameters.toChange(List.of(request), NO_TTL), RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
     }
 
     /** Waits for a locked row, because the other readers of a lock often change it. */
     @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(
-            Connection connection, List<LockRequest> requests, Deadline deadline) throws SQLException {
+    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
-                .executeBySubject(
-                        connection,
-                        toRelease(requests, PostgresBatchRenewal.rowWaitEnd(deadline)),
-                        row -> Decision.of(RowReader.releaseResult(row)));
+                .waitingBriefly()
+                .bySubject(Parameters.toChange(requests, NO_TTL), row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     @Override
-    public void holdBack(Connection connection, LockRequest request, Deadline deadline) throws SQLException {
-        table.checked(connection, ReadSql.HOLD_BACK)
-                .execute(connection, LeaseOperations.parameters(request, LockSql.lockTimeout(deadline)), row -> true);
+    public void holdBack(TimedConnection connection, LockRequest request) throws SQLException {
+        table.checked(connection, ReadSql.HOLD_BACK).row(Parameters.of(request), row -> true);
     }
 
     /** A signal may precede the commit, because the requests of the signalled clients then wait for the row. */
@@ -90,9 +88,5 @@ record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<Loc
             groupStarted.accept(new LockName(row.getString("name")));
         }
         return RowReader.acquisition(row);
-    }
-
-    private static Map<String, Object> toRelease(List<LockRequest> requests, Deadline waitEnd) {
-        return PostgresBatchRenewal.parameters(requests, request -> NO_TTL, waitEnd);
     }
 }

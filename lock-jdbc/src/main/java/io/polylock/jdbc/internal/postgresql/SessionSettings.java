@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.connection.ConnectionProxy;
+import io.polylock.jdbc.internal.driver.ConnectionProxy;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -73,7 +74,7 @@ final class SessionSettings {
 
     /** Applies the settings and returns the connection. Sets nothing if a proxy shares sessions between clients. */
     static Connection applyTo(Connection opened) throws SQLException {
-        if (ServerProcess.of(opened).isEmpty()) {
+        if (PostgresSession.process(opened).isEmpty()) {
             // the level that HikariCP sets would stay in the session, and the statements work at every level
             return ConnectionProxy.replacing(opened, "setTransactionIsolation", () -> {});
         }

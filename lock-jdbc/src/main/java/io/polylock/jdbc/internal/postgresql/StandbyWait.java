@@ -12,7 +12,8 @@ final class StandbyWait {
     /** The function of the server that waits. Unlike its warning, the name is not translated. */
     private static final String ROUTINE = "SyncRepWaitForLSN";
 
-    private static final String RESOLUTION_UNKNOWN = "08007";
+    /** The SQL state "transaction resolution unknown". */
+    static final String CANCELLED = "08007";
 
     private StandbyWait() {}
 
@@ -24,12 +25,8 @@ final class StandbyWait {
         for (SQLWarning each = committed.getWarnings(); each != null; each = each.getNextWarning()) {
             if (each instanceof PSQLWarning warning
                     && ROUTINE.equals(warning.getServerErrorMessage().getRoutine())) {
-                throw new SQLException("the wait for a synchronous standby was cancelled", RESOLUTION_UNKNOWN);
+                throw new SQLException("the wait for a synchronous standby was cancelled", CANCELLED);
             }
         }
-    }
-
-    static boolean wasCancelled(SQLException error) {
-        return RESOLUTION_UNKNOWN.equals(error.getSQLState());
     }
 }

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.SchemaFile;
 import io.polylock.spi.Deadline;
@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Creates the lock table if there is none. Other clients may do the same at the same time. */
-record TableCreation(LockTable table, OperationExecutor executor, PostgresErrors errors) {
+record TableCreation(PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
 
     private static final Duration TIME_LIMIT = Duration.ofSeconds(10);
     private static final String FIND =
@@ -39,8 +39,8 @@ record TableCreation(LockTable table, OperationExecutor executor, PostgresErrors
             return;
         }
         try {
-            executor.run(deadline, (connection, untilDeadline) -> {
-                PostgresSession.execute(connection, statement(table));
+            executor.run(deadline, connection -> {
+                PostgresSession.execute(connection.jdbc(), statement(table.name()));
                 return true;
             });
         } catch (LockBackendException e) {
@@ -61,11 +61,9 @@ record TableCreation(LockTable table, OperationExecutor executor, PostgresErrors
     }
 
     private Found find(Deadline deadline) {
-        return executor.run(deadline, (connection, untilDeadline) -> NamedStatement.of(FIND)
-                .execute(
-                        connection,
-                        Map.of("table", table.quoted()),
-                        row -> new Found(row.getBoolean("exists"), row.getString("role")))
+        Map<String, String> name = Map.of("table", table.name().quoted());
+        return executor.run(deadline, connection -> table.statement(connection, FIND)
+                .row(name, row -> new Found(row.getBoolean("exists"), row.getString("role")))
                 .orElseThrow());
     }
 }

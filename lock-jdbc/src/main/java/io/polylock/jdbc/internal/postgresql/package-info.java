@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The statements, errors and release signals of PostgreSQL. */
+/**
+ * Runs the operations on PostgreSQL. Its URLs, sessions, errors, repetitions and notifications belong here, and the text of the statements
+ * in {@code sql}.
+ */
 @NullMarked
 package io.polylock.jdbc.internal.postgresql;
 

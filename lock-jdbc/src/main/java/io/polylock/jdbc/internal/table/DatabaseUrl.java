@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
-import io.polylock.jdbc.internal.connection.ConnectionSource;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 
 /** A URL that the package of its database has checked. */
 public interface DatabaseUrl {

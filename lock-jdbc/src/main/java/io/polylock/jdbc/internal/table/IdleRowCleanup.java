@@ -3,17 +3,19 @@ package io.polylock.jdbc.internal.table;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.driver.ExpiringFlag;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.Retention;
 import java.lang.System.Logger.Level;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Random;
 import java.util.function.Supplier;
 
 /**
@@ -38,8 +40,8 @@ public final class IdleRowCleanup {
     private final Supplier<Step> step;
     private final OperationExecutor executor;
     private final Duration retention;
-    private final long periodNanos;
-    private final AtomicLong nextNanos;
+    private final Duration period;
+    private final ExpiringFlag isPausing = new ExpiringFlag();
     private volatile Optional<String> lastAcquired = Optional.empty();
     private volatile boolean hasStarted;
 
@@ -51,8 +53,7 @@ public final class IdleRowCleanup {
          *
          * @param after the name after which it begins; empty text for the first row
          */
-        Batch deleteAfter(Connection connection, String after, Duration unusedFor, Deadline deadline)
-                throws SQLException;
+        Batch deleteAfter(TimedConnection connection, String after, Duration unusedFor) throws SQLException;
     }
 
     /**
@@ -66,25 +67,22 @@ public final class IdleRowCleanup {
         this.step = step;
         this.executor = executor;
         this.retention = retention.duration();
-        this.periodNanos =
-                Math.min(LONGEST_PERIOD.toNanos(), retention.duration().toNanos() / 4);
+        this.period = Collections.min(List.of(LONGEST_PERIOD, this.retention.dividedBy(4)));
         // a random start, because the clients of a service may have been started at the same moment
-        this.nextNanos =
-                new AtomicLong(System.nanoTime() + ThreadLocalRandom.current().nextLong(periodNanos / 10, periodNanos));
+        Random random = executor.threads().clock().random();
+        isPausing.setFor(Duration.ofNanos(random.nextLong(period.toNanos() / 10, period.toNanos())));
     }
 
     /** Starts a cleanup in the background if one is due and none runs. Called after each acquire, because rows appear only there. */
     public void startIfDue(LockName acquired) {
         lastAcquired = Optional.of(acquired.value());
-        long now = System.nanoTime();
-        long next = nextNanos.get();
-        if (next - now <= 0 && nextNanos.compareAndSet(next, now + LONGEST_PERIOD.toNanos())) {
+        if (isPausing.trySetFor(LONGEST_PERIOD)) {
             hasStarted = true;
-            executor.runInBackground(() -> {
+            executor.background().start(() -> {
                 try {
                     run(retention);
                 } finally {
-                    nextNanos.set(System.nanoTime() + periodNanos);
+                    isPausing.setFor(period);
                 }
             });
         }
@@ -113,17 +111,15 @@ public final class IdleRowCleanup {
     }
 
     private long run(String after, Duration unusedFor, Deadline lastStart, Duration batchTimeLimit) {
-        Batch batch = deleteAfter(after, unusedFor, batchTimeLimit);
-        long deleted = batch.deleted();
-        while (batch.next().isPresent() && !lastStart.hasPassed()) {
-            batch = deleteAfter(batch.next().get(), unusedFor, batchTimeLimit);
+        long deleted = 0;
+        Optional<String> next = Optional.of(after);
+        do {
+            String name = next.get();
+            Batch batch = executor.runOnUnreservedConnection(
+                    Deadline.in(batchTimeLimit), connection -> step.get().deleteAfter(connection, name, unusedFor));
             deleted += batch.deleted();
-        }
+            next = batch.next();
+        } while (next.isPresent() && !lastStart.hasPassed());
         return deleted;
-    }
-
-    private Batch deleteAfter(String name, Duration unusedFor, Duration timeLimit) {
-        return executor.runOnUnreservedConnection(Deadline.in(timeLimit), (connection, deadline) -> step.get()
-                .deleteAfter(connection, name, unusedFor, deadline));
     }
 }

@@ -2,9 +2,9 @@
 package io.polylock.jdbc.internal.table;
 
 import com.zaxxer.hikari.HikariConfig;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.DriverUrl;
-import io.polylock.jdbc.internal.connection.UrlSyntax;
+import io.polylock.jdbc.internal.driver.DriverUrl;
+import io.polylock.jdbc.internal.driver.UrlSyntax;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.support.Retention;
 import java.time.Duration;

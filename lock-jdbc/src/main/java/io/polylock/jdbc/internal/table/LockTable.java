@@ -10,18 +10,10 @@ import java.util.regex.Pattern;
  * The name of a lock table. Always includes the schema, because two clients with different {@code search_path}s must use the same table.
  * Immutable.
  */
-public final class LockTable {
+public record LockTable(String schema, String name) {
 
     private static final Pattern NAME = Pattern.compile("(?:([a-z_][a-z0-9_]{0,62})\\.)?([a-z_][a-z0-9_]{0,62})");
     private static final String DEFAULT_SCHEMA = "public";
-
-    private final String schema;
-    private final String name;
-
-    private LockTable(String schema, String name) {
-        this.schema = schema;
-        this.name = name;
-    }
 
     /**
      * Parses a name.
@@ -51,11 +43,6 @@ public final class LockTable {
     /** The schema, unless it is the default one. MySQL then uses the database of the connection. */
     public Optional<String> otherSchema() {
         return Optional.of(schema).filter(named -> !named.equals(DEFAULT_SCHEMA));
-    }
-
-    /** The name without its schema. */
-    public String name() {
-        return name;
     }
 
     /** The name without quotes, for messages. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The settings and the cleanup of a lock table, for all databases. */
+/**
+ * What the lock tables of all databases have in common: settings, options of URLs, the format of readers, and the cleanup. The package of a
+ * database implements the interfaces in {@link io.polylock.jdbc.internal.table.DatabaseParts}.
+ */
 @NullMarked
 package io.polylock.jdbc.internal.table;
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.MySqlServer;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
@@ -93,7 +94,7 @@ final class Database implements BeforeEachCallback, AfterEachCallback, AfterAllC
 
     static void run(DataSource pool, String statement) throws SQLException {
         try (Connection connection = pool.getConnection()) {
-            MySqlSession.execute(connection, statement);
+            PlainSql.execute(connection, statement);
         }
     }
 
@@ -101,7 +102,7 @@ final class Database implements BeforeEachCallback, AfterEachCallback, AfterAllC
     Connection transaction(String statement) throws SQLException {
         Connection connection = closeLater(server().connectAsAdmin());
         connection.setAutoCommit(false);
-        MySqlSession.execute(connection, statement);
+        PlainSql.execute(connection, statement);
         return connection;
     }
 

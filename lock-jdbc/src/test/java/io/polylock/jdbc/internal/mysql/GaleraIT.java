@@ -14,6 +14,7 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.jdbc.Firewall;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.Pool;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.GaleraCluster;
 import io.polylock.servers.MySqlServer;
 import io.polylock.spi.BackendUrl;
@@ -116,7 +117,7 @@ class GaleraIT {
             LockRequest held = Outages.unused(USUAL_LIMIT);
             var unused = granted(client.backend(), held);
 
-            MySqlSession.execute(backup, "FLUSH TABLES WITH READ LOCK");
+            PlainSql.execute(backup, "FLUSH TABLES WITH READ LOCK");
 
             assertThat(answered(() -> client.backend().renew(held))).isEqualTo(Ownership.HELD);
         }

@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.mysql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.jdbc.FencedRows;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -36,8 +37,8 @@ class MySqlFencedRowsIT {
             """)
     void aNameMeansWhatItMeansInSql(String table, String key, String sqlTable, String sqlKey) throws SQLException {
         Connection connection = DATABASE.transaction("CREATE DATABASE IF NOT EXISTS `my-shop`");
-        MySqlSession.execute(connection, "CREATE DATABASE IF NOT EXISTS public");
-        MySqlSession.execute(connection, "CREATE TABLE %s AS SELECT 1 AS %s, 0 AS TOKEN".formatted(sqlTable, sqlKey));
+        PlainSql.execute(connection, "CREATE DATABASE IF NOT EXISTS public");
+        PlainSql.execute(connection, "CREATE TABLE %s AS SELECT 1 AS %s, 0 AS TOKEN".formatted(sqlTable, sqlKey));
         FencedRows named = FencedRows.of(table, key, "TOKEN");
 
         assertThat(named.claim(connection, 1, 5)).isEqualTo(FencedRows.Result.CLAIMED);

@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.mysql;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.polylock.jdbc.PoolComparison;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.MySqlServer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -42,7 +43,7 @@ class MySqlPoolsIT {
     }
 
     private static void run(Connection admin, String command) {
-        assertThatCode(() -> MySqlSession.execute(admin, command)).doesNotThrowAnyException();
+        assertThatCode(() -> PlainSql.execute(admin, command)).doesNotThrowAnyException();
     }
 
     private static String session(Connection connection) throws SQLException {

@@ -11,15 +11,21 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.ReaderScenarios;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.LockRow;
+import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.ServerProxy;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -196,18 +202,17 @@ class MySqlReadLeasesIT {
         store(ReaderScenarios.entries(0, 256, 1000000000000000L));
         ReaderScenarios scenarios = new ReaderScenarios(DATABASE.backend(pool()), "a");
         MySqlStatements statements = new MySqlStatements("polylock", "TRUE");
-        TimedStatements timed = new TimedStatements(new MySqlErrors(LockTable.of("polylock"), "test").general());
-        try (Connection connection = DATABASE.server().connectAsAdmin()) {
-            Deadline deadline = Deadline.in(Database.PATIENCE);
+        TimedStatements timed = new TimedStatements(
+                new MySqlErrors(LockTable.of("polylock"), "test").general(),
+                DATABASE.closeLater(new BackendThreads("polylock-test", LockClock.system())));
+        try (Connection admin = DATABASE.server().connectAsAdmin()) {
+            TimedConnection connection = new TimedConnection(admin, Deadline.in(Database.PATIENCE));
             LockRow before = timed.query(
-                            connection,
-                            statements.rows(List.of("a"), LockRow.Columns.WITH_READERS),
-                            deadline,
-                            LockRow::read)
+                            connection, statements.rows(List.of("a"), LockRow.Columns.WITH_READERS), LockRow::read)
                     .get(0);
             DATABASE.execute("UPDATE polylock SET readers = '" + FIRST + "=4000000000000000 '");
 
-            timed.update(connection, statements.forReaders().compact(before), deadline);
+            timed.update(connection, statements.forReaders().compact(before));
         }
 
         assertThat(scenarios.readers().renewRead(first)).isEqualTo(Ownership.HELD);
@@ -293,7 +298,7 @@ class MySqlReadLeasesIT {
 
     static void run(Connection connection, String statement) {
         try {
-            MySqlSession.execute(connection, statement);
+            PlainSql.execute(connection, statement);
         } catch (SQLException e) {
             throw new AssertionError(e);
         }

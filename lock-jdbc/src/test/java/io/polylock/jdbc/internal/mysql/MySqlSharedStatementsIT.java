@@ -12,7 +12,9 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.JdbcLockBackend;
-import io.polylock.jdbc.internal.connection.Decision;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.mysql.sql.Interest;
+import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.servers.ServerProxy;
@@ -22,8 +24,10 @@ import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -154,7 +158,8 @@ class MySqlSharedStatementsIT {
         List<LockRequest> held = List.of(patient("a"), patient("b"));
         held.forEach(request -> token(backend.tryAcquire(request)));
         MySqlErrors errors = new MySqlErrors(LockTable.of("polylock"), "the server");
-        TimedStatements timed = new TimedStatements(errors.general());
+        TimedStatements timed = new TimedStatements(
+                errors.general(), DATABASE.closeLater(new BackendThreads("polylock-test", LockClock.system())));
         SharedWrites writes = new SharedWrites(
                 new MySqlTable(LockTable.of("polylock"), timed, errors),
                 timed,
@@ -162,9 +167,11 @@ class MySqlSharedStatementsIT {
                 Duration.ofHours(1));
         try (Connection connection =
                 DriverManager.getConnection(DATABASE.server().url())) {
-            writes.acquireAll(connection, List.of(patient("a"), patient("b")), Deadline.in(Database.PATIENCE));
+            writes.acquireAll(
+                    new TimedConnection(connection, Deadline.in(Database.PATIENCE)),
+                    List.of(patient("a"), patient("b")));
 
-            assertThat(writes.releaseAll(connection, held, Deadline.in(Database.PATIENCE)))
+            assertThat(writes.releaseAll(new TimedConnection(connection, Deadline.in(Database.PATIENCE)), held))
                     .extractingByKeys("a", "b")
                     .map(decision -> ((Decision.Answer<ReleaseResult>) decision).result())
                     .containsExactly(ReleaseResult.NOBODY_WAITS, ReleaseResult.OTHERS_WAIT);

@@ -143,7 +143,7 @@ class AsyncRequestsIT {
             others.forEach(other -> token(other.join()));
             assertThat(locked).isNotDone();
             assertThat(Thread.getAllStackTraces().keySet())
-                    .filteredOn(thread -> thread.getName().equals("polylock-jdbc"))
+                    .filteredOn(thread -> thread.getName().matches("polylock-jdbc-(worker|sender)-[0-9]+"))
                     .hasSizeLessThan(20);
             blocker.run("ROLLBACK");
             assertThat(token(locked.join())).isGreaterThan(1);

@@ -65,7 +65,7 @@ class FirstLockIT {
                             "OptionalLong[",
                             "=HELD]",
                             "=ABSENT]",
-                            "io.polylock.jdbc.internal.postgresql.LockSql source:");
+                            "io.polylock.jdbc.internal.postgresql.sql.LockSql source:");
             assertThat(output).doesNotContain("org.jdbi.v3.core.Jdbi source:");
         }
     }

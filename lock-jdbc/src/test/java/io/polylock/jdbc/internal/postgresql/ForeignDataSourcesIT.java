@@ -18,7 +18,7 @@ import io.polylock.LockManager;
 import io.polylock.jdbc.Internals;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.internal.Product;
-import io.polylock.jdbc.internal.connection.BorrowedConnection;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.servers.testing.Eventually;

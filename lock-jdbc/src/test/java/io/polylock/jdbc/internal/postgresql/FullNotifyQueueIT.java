@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.LockManager;
 import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.PostgresServerOptions;
 import io.polylock.spi.Inspection;

@@ -3,6 +3,9 @@ package io.polylock.jdbc.internal.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.util.ArrayList;
 import java.util.List;

@@ -20,8 +20,9 @@ import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.JdbcLockBackendFactory;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.internal.Product;
-import io.polylock.jdbc.internal.connection.DirectConnection;
-import io.polylock.jdbc.internal.connection.PoolState;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.pool.DirectConnection;
+import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.HastyRequests;
@@ -121,8 +122,9 @@ class NoConnectionIT {
     @Test
     void aDiagnosisOfAPoolExpires() {
         try (HikariDataSource pool = pool(UNREACHABLE)) {
-            PoolState state = PoolState.of(pool, Product.syntaxes());
-            state.startDiagnosis(Deadline.in(Duration.ofMillis(500)));
+            ConnectionSource source = ConnectionSource.ofApplication(pool, Product.syntaxes());
+            PoolState state = source.pool();
+            state.startDiagnosis(Deadline.in(Duration.ofMillis(500)), source.threads());
             Eventually.until(Duration.ofSeconds(20), () -> state.failure().isPresent());
             Eventually.until(Duration.ofSeconds(20), () -> state.failure().isEmpty());
         }

@@ -12,7 +12,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.Outages;
-import io.polylock.jdbc.internal.connection.PoolState;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.spi.Deadline;
@@ -102,8 +102,7 @@ class OpenTransactionsIT {
 
     private static NotificationListener listener(DataSource source) {
         return new NotificationListener(
-                source,
-                PoolState.of(source, List.of()),
+                ConnectionSource.ofApplication(source, List.of()),
                 "client",
                 new PostgresErrors(LockTable.of("polylock"), "the server"),
                 new NotificationListener.Handler() {

@@ -8,11 +8,16 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Internals;
-import io.polylock.jdbc.internal.connection.OperationExecutor;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.operation.Dialect;
+import io.polylock.jdbc.internal.operation.DialectSource;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.spi.Deadline;
+import java.sql.Connection;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,8 +39,23 @@ class OperationExecutorIT {
         pool.setMaximumPoolSize(1);
         LockTable table = LockTable.of("polylock");
         PostgresErrors errors = new PostgresErrors(table, "PostgreSQL");
-        executor = new OperationExecutor(
-                Internals.asOwn(pool), new PostgresDialect(errors, new ServerCapabilities(table, errors), table));
+        Dialect dialect = new PostgresDialect(errors, new PostgresTable(table, errors));
+        executor = new OperationExecutor(Internals.asOwn(pool), new DialectSource() {
+            @Override
+            public Optional<Dialect> known() {
+                return Optional.of(dialect);
+            }
+
+            @Override
+            public Dialect of(Connection connection) {
+                return dialect;
+            }
+
+            @Override
+            public ConnectionErrors errors() {
+                return dialect.errors();
+            }
+        });
     }
 
     @AfterEach
@@ -54,7 +74,7 @@ class OperationExecutorIT {
     @Test
     void theConnectionIsReplacedAfterAStackOverflowOnTheCallersThread() {
         threadOfAnOperation();
-        assertThatThrownBy(() -> executor.run(deadline(), (connection, deadline) -> {
+        assertThatThrownBy(() -> executor.run(deadline(), connection -> {
                     throw new StackOverflowError("of the caller");
                 }))
                 .isInstanceOf(StackOverflowError.class);
@@ -68,9 +88,9 @@ class OperationExecutorIT {
         threadOfAnOperation();
         AtomicInteger statements = new AtomicInteger();
 
-        assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofSeconds(2)), (connection, deadline) -> {
+        assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofSeconds(2)), connection -> {
                     while (statements.incrementAndGet() < 100) {
-                        PostgresSession.execute(connection, "SELECT pg_sleep(0.2)");
+                        PostgresSession.execute(connection.jdbc(), "SELECT pg_sleep(0.2)");
                     }
                     return Thread.currentThread();
                 }))
@@ -86,7 +106,7 @@ class OperationExecutorIT {
         executor.validateConnections();
         server.pause();
         try {
-            assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofMillis(200)), (connection, deadline) -> true))
+            assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofMillis(200)), connection -> true))
                     .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
                             .isEqualTo(Outcome.NOT_APPLIED));
         } finally {
@@ -104,7 +124,7 @@ class OperationExecutorIT {
     }
 
     private Thread threadOfAnOperation() {
-        return executor.run(deadline(), (connection, deadline) -> Thread.currentThread());
+        return executor.run(deadline(), connection -> Thread.currentThread());
     }
 
     private static Deadline deadline() {

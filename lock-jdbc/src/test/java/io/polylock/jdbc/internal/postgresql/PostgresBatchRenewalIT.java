@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.Parameters;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
@@ -77,17 +80,16 @@ class PostgresBatchRenewalIT {
             execute(admin, "SELECT FROM public.polylock FOR UPDATE");
             execute(admin, "UPDATE public.polylock SET owner = NULL WHERE name = 'ending'");
 
-            NamedStatement statement =
-                    NamedStatement.of(SqlFragments.expand(LockSql.RENEW_ALL, LockTable.of("public.polylock")));
-            FutureTask<Set<String>> renewed = new FutureTask<>(
-                    () -> PostgresBatchRenewal.renew(renewing, statement, leases, Deadline.in(Duration.ofMinutes(1))));
+            var parsed =
+                    NamedStatement.Parsed.of(SqlFragments.expand(LockSql.RENEW_ALL, LockTable.of("public.polylock")));
+            NamedStatement statement = new NamedStatement(renewing, parsed, Deadline.in(Duration.ofMinutes(1)));
+            FutureTask<Set<String>> renewed = new FutureTask<>(() -> PostgresBatchRenewal.renew(statement, leases));
             new Thread(renewed).start();
             Eventually.until(Duration.ofSeconds(20), () -> isAnyStatementWaiting(server));
             admin.commit();
 
             assertThat(renewed.get(20, TimeUnit.SECONDS))
-                    .containsExactlyInAnyOrder(
-                            PostgresBatchRenewal.key(leases.get(0)), PostgresBatchRenewal.key(leases.get(2)));
+                    .containsExactlyInAnyOrder(Parameters.key(leases.get(0)), Parameters.key(leases.get(2)));
         }
     }
 

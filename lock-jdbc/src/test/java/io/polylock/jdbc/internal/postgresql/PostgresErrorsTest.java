@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.connection.PoolState;
+import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.net.InetAddress;
 import java.net.ServerSocket;

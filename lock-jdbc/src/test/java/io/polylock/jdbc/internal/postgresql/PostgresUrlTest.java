@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.ManagerOptions;
-import io.polylock.jdbc.internal.connection.ConnectionSource;
-import io.polylock.jdbc.internal.connection.RetryingDataSource;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.pool.RetryingDataSource;
 import io.polylock.servers.LogCapture;
 import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockClock;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -83,7 +84,8 @@ class PostgresUrlTest {
     })
     void timeoutsOfTheUrlApply(String options, int connect, int login) throws Exception {
         PGSimpleDataSource connections = firstHost(read("jdbc:postgresql://db/shop" + options));
-        new RetryingDataSource(connections::getConnection, opened -> opened).setLoginTimeout(7); // HikariCP calls this
+        new RetryingDataSource(connections::getConnection, opened -> opened, LockClock.system())
+                .setLoginTimeout(7); // HikariCP calls this
         assertThat(connections.getConnectTimeout()).isEqualTo(connect);
         assertThat(connections.getLoginTimeout()).isEqualTo(login);
     }

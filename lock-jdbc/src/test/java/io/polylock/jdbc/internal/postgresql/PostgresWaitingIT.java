@@ -15,6 +15,7 @@ import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.Eventually;

@@ -9,6 +9,10 @@ import io.polylock.LockMode;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.jdbc.SharedReaderScenarios;
+import io.polylock.jdbc.internal.postgresql.sql.Parameters;
+import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
+import io.polylock.jdbc.internal.postgresql.sql.RowReader;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
@@ -126,9 +130,8 @@ class SharedReadersIT {
                 .toList();
         leaving.forEach(reader -> token(backend.tryAcquire(reader)));
         String entry = " " + ReaderScenarios.entries(0, 1, 4_000_000_000_000_000L);
-        NamedStatement change = NamedStatement.of(SqlFragments.expand(ReadSql.CHANGE, LockTable.of("polylock")));
-        Map<String, Object> parameters =
-                PostgresBatchRenewal.parameters(leaving, reader -> 0L, Deadline.in(Duration.ofMinutes(1)));
+        var parsed = NamedStatement.Parsed.of(SqlFragments.expand(ReadSql.CHANGE, LockTable.of("polylock")));
+        Map<String, Object> parameters = Parameters.toChange(leaving, reader -> 0L);
         try (Admin joining = Admin.of(SERVER);
                 Connection connection = SERVER.connectAsAdmin()) {
             joining.run("BEGIN", "UPDATE polylock SET owner = owner || '" + entry + "'");
@@ -141,7 +144,8 @@ class SharedReadersIT {
                     },
                     task -> new Thread(task).start());
 
-            assertThat(change.executeForRows(connection, parameters, RowReader::ownership))
+            NamedStatement change = new NamedStatement(connection, parsed, Deadline.in(Duration.ofMinutes(1)));
+            assertThat(change.rows(parameters, RowReader::ownership))
                     .containsExactly(Ownership.HELD, Ownership.HELD, Ownership.HELD);
             commit.join();
         }

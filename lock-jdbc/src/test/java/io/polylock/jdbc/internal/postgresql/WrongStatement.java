@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.JdbcLockBackend;
+import io.polylock.jdbc.internal.postgresql.sql.LockSql;
+import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import java.util.ArrayList;

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.driver;
+
+import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.support.BackendThreads;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/** What differs between the connections that pools lend. This module depends on none of these pools, so it finds their classes by name. */
+public final class LentConnection {
+
+    private static final List<DriverValue> DRIVERS = List.of(
+            DriverValue.of("org.postgresql.core.BaseConnection"),
+            DriverValue.of("com.mysql.cj.jdbc.JdbcConnection"),
+            DriverValue.of("org.mariadb.jdbc.Connection"));
+
+    private static final List<DriverValue> DRUID =
+            List.of(DriverValue.of("com.alibaba.druid.pool.DruidPooledConnection"));
+
+    private static final Optional<Class<?>> SPRING =
+            DriverClasses.find("org.springframework.jdbc.datasource.ConnectionProxy");
+
+    private static final Optional<Class<?>> AGROAL = DriverClasses.find("io.agroal.pool.wrapper.ConnectionWrapper");
+
+    private static final String CONNECTION_ERROR = "08";
+
+    private LentConnection() {}
+
+    /**
+     * The connection on which statements run. For Druid it is that of the driver, because the filter "wall" refuses comments and SQL that
+     * it cannot parse. A pool that forbids unwrapping keeps its filters.
+     *
+     * <p>Makes a lazy proxy such as Spring's borrow its connection now. A thread that aborts it would otherwise borrow a second one, and
+     * the proxy would return only one of the two.
+     */
+    public static Connection forStatements(Connection lent) {
+        try {
+            var unused = lent.isWrapperFor(Driver.class);
+            Optional<Connection> druid = DriverValue.read(DRUID, lent, Connection.class);
+            return druid.isEmpty()
+                    ? lent
+                    : Objects.requireNonNullElse(druid.get().unwrap(Connection.class), lent);
+        } catch (SQLException | RuntimeException hidden) {
+            return lent;
+        }
+    }
+
+    /** Aborts the connection of the driver if it is known, because Agroal would neither close its own nor ever take it back. */
+    public static void abort(Connection lent) {
+        ignoringFailure(() -> {
+            Optional<Connection> driver = DriverValue.read(DRIVERS, lent, Connection.class);
+            if (driver.isPresent() || !isClosedByDriver(lent)) {
+                driver.orElse(lent).abort(Runnable::run);
+            }
+        });
+    }
+
+    /** Closes connections on another thread if there is one, because pools and TLS wait for the server. */
+    public static void inBackground(BackendThreads threads, Runnable closing) {
+        if (!threads.tryCleanUp("close", closing)) {
+            closing.run();
+        }
+    }
+
+    /** Breaks a connection and returns it, so that its pool does not lend it again. */
+    public static void discard(Connection lent, Connection forStatements) {
+        Optional<DruidPool> druid = DruidPool.of(lent);
+        // a socket with TLS would wait for a silent server for as long as for an answer
+        ignoringFailure(() -> forStatements.setNetworkTimeout(Runnable::run, 1));
+        abort(forStatements);
+        evictFromAgroal(lent);
+        // most pools drop a connection only after they have seen a connection error
+        ignoringFailure(() -> lent.prepareStatement("SELECT 1").close());
+        close(lent);
+        druid.ifPresent(DruidPool::serveWaitingThreads);
+    }
+
+    public static void close(Connection lent) {
+        ignoringFailure(lent::close);
+    }
+
+    private static void ignoringFailure(SqlAction step) {
+        try {
+            step.run();
+        } catch (SQLException | RuntimeException ignored) {
+            // the outcome of the operation is known, and the pool replaces a broken connection
+        }
+    }
+
+    /** A driver does not unwrap a closed connection. Wrappers answer {@code isClosed} without asking the driver. */
+    private static boolean isClosedByDriver(Connection lent) {
+        try {
+            var unused = lent.isWrapperFor(Driver.class);
+            return false;
+        } catch (SQLException | RuntimeException e) {
+            return e instanceof SQLException error
+                    && String.valueOf(error.getSQLState()).startsWith(CONNECTION_ERROR);
+        }
+    }
+
+    /** Agroal ignores errors unless it has an exception sorter. */
+    private static void evictFromAgroal(Connection lent) {
+        if (AGROAL.isEmpty()) {
+            return;
+        }
+        try {
+            Object connection = lent;
+            while (SPRING.isPresent() && SPRING.get().isInstance(connection)) {
+                connection = SPRING.get().getMethod("getTargetConnection").invoke(connection);
+            }
+            if (AGROAL.get().isInstance(connection)) {
+                Object handler = AGROAL.get().getMethod("getHandler").invoke(connection);
+                handler.getClass().getMethod("setFlushOnly").invoke(handler);
+            }
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            SafeLog.log(Level.DEBUG, "Agroal was not told to drop a closed connection", e);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.hosts;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+
+/** The statements that a writer has left without an answer since it was chosen. Thread-safe. */
+final class Doubts {
+
+    private static final Duration STALL = Duration.ofSeconds(3);
+
+    /** Statements without an answer belong to one stall if they are at most this far apart. */
+    private static final Duration STALL_GAP = Duration.ofSeconds(10);
+
+    private final long chosenNanos;
+
+    @GuardedBy("this")
+    private Deadline stalledFrom = Deadline.in(Duration.ZERO);
+
+    @GuardedBy("this")
+    private Deadline stalledUntil = stalledFrom;
+
+    @GuardedBy("this")
+    private boolean hasLasted;
+
+    @GuardedBy("this")
+    private boolean isNew;
+
+    Doubts(LockClock clock) {
+        this.chosenNanos = clock.nanoTime();
+    }
+
+    /** Ignores a statement that was sent to a former writer. */
+    synchronized void add(long sentNanos) {
+        if (sentNanos - chosenNanos > 0) {
+            if (stalledUntil.hasPassed()) {
+                stalledFrom = Deadline.in(STALL);
+            }
+            stalledUntil = Deadline.in(STALL_GAP);
+            hasLasted = stalledFrom.hasPassed();
+            isNew = true;
+        }
+    }
+
+    /** Whether one was added since {@link #markHandled}. */
+    synchronized boolean hasNew() {
+        return isNew;
+    }
+
+    synchronized void markHandled() {
+        isNew = false;
+    }
+
+    /** Whether they have been added for seconds, until recently. */
+    synchronized boolean showStall() {
+        return hasLasted && !stalledUntil.hasPassed();
+    }
+}

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.hosts;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.DriverSocket;
+import io.polylock.jdbc.internal.driver.ExpiringFlag;
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
+import io.polylock.jdbc.internal.hosts.Hosts.Contact;
+import io.polylock.jdbc.internal.hosts.Hosts.Survey;
+import io.polylock.jdbc.internal.hosts.Node.Role;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Stream;
+
+/**
+ * Leads all connections of a backend to one of several hosts. The drivers would choose a host for each connection. Thread-safe.
+ *
+ * <ol>
+ *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
+ *   <li>Each new connection asks its server whether it still can commit.
+ *   <li>If it cannot, the next host that the {@link Succession} permits becomes the writer. No further statement goes to the former one.
+ *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if its
+ *       commits need a replica and stall for seconds, because the other managers must come to the same conclusion. They cannot if it has
+ *       restarted during a promotion, so nothing is granted then.
+ *   <li>Outside a cluster all hosts are asked every few seconds, so that a promotion can be told from a restart.
+ * </ol>
+ */
+public final class SingleWriter implements SqlSupplier<Connection> {
+
+    /** Less than the drift of the default TTL. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
+
+    private final Hosts hosts;
+    private final ExpiringFlag hasReported = new ExpiringFlag();
+
+    @GuardedBy("this")
+    private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
+
+    private volatile Optional<Succession> writer = Optional.empty();
+    private volatile Doubts doubts;
+    private volatile Runnable evictConnections = () -> {};
+
+    public SingleWriter(Hosts hosts) {
+        this.hosts = hosts;
+        this.doubts = new Doubts(hosts.threads().clock());
+    }
+
+    /** A separate method, because the pool is created after this object. */
+    public void onMove(Runnable eviction) {
+        evictConnections = eviction;
+    }
+
+    /** Without a writer, returns a connection to a follower, whose errors tell the cause. */
+    @Override
+    public synchronized Connection get() throws SQLException {
+        if (writer.isEmpty()) {
+            Survey survey = hosts.survey(hosts.names());
+            if (!moveToFirst(withRole(Role.WRITER, survey), survey)) {
+                String follower =
+                        withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
+                return keep(hosts.contact(follower), Role.FOLLOWER);
+            }
+        }
+        Succession current = writer.orElseThrow();
+        Contact contact;
+        try {
+            contact = hosts.contact(current.host());
+        } catch (SQLException unreachable) {
+            if (!moveOn(current, Optional.empty())) {
+                throw unreachable;
+            }
+            return openOnWriter();
+        }
+        Role role = current.confirm(contact.node());
+        if (role == Role.WRITER && !doubts.hasNew() && !current.hasRestarted()) {
+            return keep(contact, role);
+        }
+        LentConnection.abort(contact.connection());
+        var unused = moveOn(current, Optional.of(contact.node()));
+        return openOnWriter();
+    }
+
+    /** Reports a statement without an answer. */
+    public void doubt(long sentNanos) {
+        doubts.add(sentNanos);
+    }
+
+    private Connection openOnWriter() throws SQLException {
+        Contact contact = hosts.contact(writer.orElseThrow().host());
+        return keep(contact, writer.orElseThrow().confirm(contact.node()));
+    }
+
+    private synchronized Connection keep(Contact contact, Role role) throws SQLException {
+        if (role == Role.DETACHED) {
+            LentConnection.abort(contact.connection());
+            throw noWriter();
+        }
+        opened.add(contact.connection());
+        return contact.connection();
+    }
+
+    private boolean moveOn(Succession current, Optional<Node> ofWriter) throws SQLException {
+        Survey survey = hosts.survey(current.others());
+        ofWriter.ifPresent(node -> survey.nodes().put(current.host(), node));
+        return decide(current, survey);
+    }
+
+    /** Returns true if the writer has changed. A writer that is missing in the survey is unreachable. */
+    private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
+        if (!survey.nodes().containsKey(current.host()) && current.hasCompetitors()) {
+            // the other managers stay while the writer works, so one lost attempt to connect must not move this one
+            survey.nodes().putAll(hosts.survey(List.of(current.host())).nodes());
+        }
+        boolean hasFailed = !survey.nodes().containsKey(current.host())
+                || current.confirm(survey.node(current.host())) != Role.WRITER;
+        boolean leavesForPeer = hasFailed || doubts.hasNew();
+        boolean leavesForPromoted =
+                hasFailed || (doubts.showStall() && survey.node(current.host()).commits() == Node.Commits.WITH_REPLICA);
+        doubts.markHandled();
+        current.learn(survey);
+        List<String> candidates = Stream.concat(
+                        leavesForPeer ? current.peers(survey).stream() : Stream.empty(),
+                        leavesForPromoted ? current.promoted(survey).stream() : Stream.empty())
+                .toList();
+        if (moveToFirst(candidates, survey)) {
+            return true;
+        }
+        if (hasFailed) {
+            reportUnproven(current, survey);
+            return false;
+        }
+        Optional<String> contender = current.contender(survey);
+        if (contender.isPresent()) {
+            evictConnections.run();
+            throw twoWriters(current.host(), contender.get());
+        }
+        current.stayDespiteRivals(survey);
+        return false;
+    }
+
+    private void reportUnproven(Succession current, Survey survey) {
+        if (!current.rivals(survey).isEmpty() && hasReported.trySetFor(Duration.ofMinutes(1))) {
+            SafeLog.log(
+                    Level.WARNING,
+                    "the manager does not move to " + current.rivals(survey) + ", which may lack the locks of "
+                            + current.host() + "; restart the application if that host is the primary");
+        }
+    }
+
+    /** Returns false if there is no candidate. */
+    private boolean moveToFirst(List<String> candidates, Survey survey) throws SQLException {
+        if (candidates.isEmpty()) {
+            return false;
+        }
+        for (String one : candidates) {
+            for (String other : candidates) {
+                requireAgreement(one, other, survey);
+            }
+        }
+        Succession next = new Succession(candidates.get(0), hosts.names(), survey);
+        writer.ifPresent(former ->
+                SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
+        boolean isSameData = writer.filter(former -> former.peers(survey).contains(next.host()))
+                .isPresent();
+        writer = Optional.of(next);
+        doubts = new Doubts(hosts.threads().clock());
+        evictConnections.run();
+        if (!isSameData) {
+            closeOpened();
+        }
+        watchLater(next, survey);
+        return true;
+    }
+
+    private static void requireAgreement(String one, String other, Survey survey) throws SQLException {
+        if (!survey.node(one).sharesDataWith(survey.node(other))
+                || !survey.node(one).membership().equals(survey.node(other).membership())) {
+            throw twoWriters(one, other);
+        }
+        Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
+        if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
+            throw ConnectionErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis()
+                    + " ms ahead of " + other + ", so it would end leases early; synchronise the clocks");
+        }
+    }
+
+    /** Ends the statements and the subscription that still run on a former primary.  */
+    private synchronized void closeOpened() {
+        opened.forEach(
+                connection -> LentConnection.inBackground(hosts.threads(), () -> DriverSocket.close(connection)));
+        opened.clear();
+    }
+
+    /** Asks more often while a host is down or writable, because it may become a follower and be promoted soon after. */
+    private void watchLater(Succession current, Survey last) {
+        boolean isCalm = last.has(current.host(), Role.WRITER)
+                && last.nodes().keySet().containsAll(current.others())
+                && current.rivals(last).isEmpty();
+        if (!current.isCluster()) {
+            hosts.threads().after(Duration.ofSeconds(isCalm ? 5 : 1), hosts.pool(), () -> watch(current, last));
+        }
+    }
+
+    private void watch(Succession current, Survey last) {
+        Survey survey = last;
+        try {
+            survey = hosts.survey(hosts.names());
+            synchronized (this) {
+                if (hosts.threads().isClosed() || writer.orElseThrow() != current || decide(current, survey)) {
+                    return;
+                }
+            }
+        } catch (SQLException | RejectedExecutionException refused) {
+            SafeLog.log(Level.DEBUG, "the next connection reports this refusal", refused);
+        }
+        watchLater(current, survey);
+    }
+
+    private List<String> withRole(Role role, Survey survey) {
+        return hosts.names().stream().filter(host -> survey.has(host, role)).toList();
+    }
+
+    /** Prefers the error of a server, such as a refused login, to that of a host that is off. */
+    private SQLException failureOf(Survey survey) {
+        return hosts.names().stream()
+                .map(survey.failures()::get)
+                .filter(Objects::nonNull)
+                .min(Comparator.comparing(
+                        failure -> String.valueOf(failure.getSQLState()).startsWith("08")))
+                .orElseGet(SingleWriter::noWriter);
+    }
+
+    private static SQLException twoWriters(String one, String other) {
+        return ConnectionErrors.unsafeSetup(
+                "has two writable hosts that are not one cluster, " + one + " and " + other
+                        + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
+    }
+
+    private static SQLException noWriter() {
+        return new SQLException(
+                "no host can commit as a member of its cluster; restore the majority, or list only one host if the cluster is dissolved",
+                "08004");
+    }
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.hosts;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.hosts.Hosts.Survey;
+import io.polylock.jdbc.internal.hosts.Node.Role;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A writer, and the hosts that may succeed it. Being writable is not enough, because a former primary that has restarted is writable
+ * and lacks the newer locks. A successor is a peer, which shares its data with the writer, or was promoted: it has a later timeline, or was
+ * seen as a follower and has not restarted since, or has become writable only when the writer was demoted. Thread-safe.
+ */
+final class Succession {
+
+    private final String host;
+    private final List<String> others;
+
+    @GuardedBy("this")
+    private final Set<String> proxies = new HashSet<>();
+
+    @GuardedBy("this")
+    private final Map<String, Node> followers = new HashMap<>();
+
+    /** The hosts that were writable at the same time as the writer. */
+    @GuardedBy("this")
+    private final Set<String> competitors = new HashSet<>();
+
+    /** A promoted host to which other managers may have moved while the writer restarted. */
+    @GuardedBy("this")
+    private Optional<String> contender = Optional.empty();
+
+    @GuardedBy("this")
+    private Node writer;
+
+    /** The writer when all other hosts were last known not to compete with it. */
+    @GuardedBy("this")
+    private Node unrivalled;
+
+    Succession(String host, List<String> hosts, Survey survey) {
+        this.host = host;
+        this.writer = survey.node(host);
+        this.unrivalled = writer;
+        this.others = new ArrayList<>(hosts);
+        Collections.rotate(others, -hosts.indexOf(host));
+        others.remove(host);
+        learn(survey);
+    }
+
+    String host() {
+        return host;
+    }
+
+    /** The other hosts, beginning with the next one in the URL. */
+    List<String> others() {
+        return others;
+    }
+
+    synchronized boolean isCluster() {
+        return writer.cluster().isPresent();
+    }
+
+    /** Returns the role of the writer's host. A node that has restarted without its cluster is no writer. */
+    synchronized Role confirm(Node now) {
+        if (isCluster() && now.cluster().isEmpty()) {
+            return Role.DETACHED;
+        }
+        if (now.role() == Role.WRITER) {
+            writer = now;
+        }
+        return now.role();
+    }
+
+    synchronized boolean hasCompetitors() {
+        return !competitors.isEmpty();
+    }
+
+    /** Whether the writer has restarted, and a follower may have been promoted meanwhile. */
+    synchronized boolean hasRestarted() {
+        return !isCluster() && !writer.hasSameStartAs(unrivalled);
+    }
+
+    /** Remembers the followers and the other ways to the same server. */
+    synchronized void learn(Survey survey) {
+        survey.nodes().forEach((other, node) -> {
+            if (node.role() == Role.FOLLOWER) {
+                followers.put(other, node);
+                competitors.remove(other);
+                contender = contender.filter(known -> !known.equals(other));
+            }
+            if (node.server().equals(writer.server())) {
+                proxies.add(other);
+            } else if (survey.has(host, Role.WRITER)) {
+                proxies.remove(other);
+            }
+        });
+        if (survey.nodes().keySet().containsAll(others) && rivals(survey).isEmpty()) {
+            unrivalled = writer;
+        }
+    }
+
+    /** The other hosts that can commit, and may lack the locks of the writer. */
+    synchronized List<String> rivals(Survey survey) {
+        return writers(survey).stream()
+                .filter(other -> !survey.node(other).sharesDataWith(writer))
+                .toList();
+    }
+
+    synchronized List<String> peers(Survey survey) {
+        return writers(survey).stream()
+                .filter(other -> survey.node(other).sharesDataWith(writer) || (proxies.contains(other) && !isCluster()))
+                .toList();
+    }
+
+    synchronized List<String> promoted(Survey survey) {
+        return rivals(survey).stream()
+                .filter(other -> !isCluster() && wasPromoted(other, survey))
+                .toList();
+    }
+
+    /** Returns a promoted host if the writer has restarted, and so may be a former primary. Both are writable then. */
+    synchronized Optional<String> contender(Survey survey) {
+        if (hasRestarted()) {
+            contender = contender.or(() -> promoted(survey).stream().findFirst());
+        }
+        return contender;
+    }
+
+    /** To be called if the manager stays with a writer that can commit. Warns once of each rival. */
+    synchronized void stayDespiteRivals(Survey survey) {
+        rivals(survey).stream()
+                .filter(competitors::add)
+                .forEach(other -> SafeLog.log(
+                        Level.WARNING,
+                        "the host " + other + " is writable, but the manager keeps its locks on " + host
+                                + ", which is writable too; make the one that is not the primary read-only"));
+    }
+
+    private synchronized boolean wasPromoted(String other, Survey survey) {
+        Node node = survey.node(other);
+        boolean isSwitchover = survey.has(host, Role.FOLLOWER)
+                && survey.node(host).hasSameStartAs(writer)
+                && !competitors.contains(other);
+        return isSwitchover
+                || node.timeline() > writer.timeline()
+                || Optional.ofNullable(followers.get(other))
+                        .filter(node::hasSameStartAs)
+                        .isPresent();
+    }
+
+    private List<String> writers(Survey survey) {
+        return others.stream().filter(other -> survey.has(other, Role.WRITER)).toList();
+    }
+}

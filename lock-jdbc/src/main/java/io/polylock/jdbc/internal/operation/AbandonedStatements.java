@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.operation;
+
+import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+
+/**
+ * Keeps the permits of statements that got no answer until the server no longer runs them. A commit that waits for a replica does not
+ * notice that its connection is closed, so each further statement would occupy another session. Thread-safe.
+ *
+ * <ol>
+ *   <li>A check reads the running statements at once, and then five times a second. It needs no permit.
+ *   <li>During a stall each check closes its connection, so that a later one reaches the new primary after a failover. That server
+ *       runs none of the statements, and all permits return.
+ *   <li>If a check fails, only statements that an earlier one has seen keep their permits.
+ * </ol>
+ */
+final class AbandonedStatements {
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(2);
+
+    /** The most checks that wait for the data source at a time. */
+    private static final int MOST_CHECKS = 4;
+
+    private final ConnectionTemplate connections;
+    private final DialectSource dialects;
+    private final BackendThreads threads;
+    private final ConnectionSource source;
+    private final Collection<Kept> unchecked = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final AtomicInteger checks = new AtomicInteger();
+    private final Executor checkers;
+
+    /** The statements that the server was running at the last check. */
+    private volatile List<Kept> stalled = List.of();
+
+    /**
+     * A statement that got no answer. The times are values of {@link LockClock#nanoTime}.
+     *
+     * @param session empty if the driver or a proxy hides it
+     * @param earliestNanos before it was sent
+     * @param latestNanos when it was abandoned
+     */
+    record Statement(OptionalLong session, long earliestNanos, long latestNanos) {
+
+        /** Compares the times too, because the session may be unknown, or another server may have one with the same number. */
+        boolean mayBe(RunningStatement running, long askedNanos, long answeredNanos) {
+            return session.orElse(running.session()) == running.session()
+                    && running.mostAge().toNanos() >= askedNanos - latestNanos
+                    && running.leastAge().toNanos() <= answeredNanos - earliestNanos;
+        }
+    }
+
+    private record Kept(Statement statement, Runnable giveBack) {}
+
+    AbandonedStatements(ConnectionTemplate connections, DialectSource dialects, ConnectionSource source) {
+        this.source = source;
+        this.connections = connections;
+        this.dialects = dialects;
+        this.threads = source.threads();
+        this.checkers = threads.pool("abandoned");
+    }
+
+    /**
+     * Wraps the permits of one operation.
+     *
+     * @param ofConnection returns a permit when the operation ends
+     * @param ofSession returns a permit when the server has also ended its statement
+     */
+    ConnectionPermit permit(Runnable ofConnection, Runnable ofSession) {
+        return new ConnectionPermit(threads, abandoned -> {
+            ofConnection.run();
+            abandoned.ifPresentOrElse(statement -> add(statement, ofSession), ofSession);
+        });
+    }
+
+    /** The number of statements that the server was running at the last check. */
+    int stalled() {
+        return stalled.size();
+    }
+
+    void add(Statement statement, Runnable giveBack) {
+        unchecked.add(new Kept(statement, giveBack));
+        schedule(Duration.ZERO);
+    }
+
+    private void schedule(Duration delay) {
+        if (isScheduled.compareAndSet(false, true)
+                && threads.after(delay, checkers, this::checkAndSchedule).isEmpty()) {
+            takeAll().forEach(kept -> kept.giveBack.run());
+            stalled = List.of();
+            isScheduled.set(false);
+        }
+    }
+
+    private void checkAndSchedule() {
+        List<Kept> all = takeAll();
+        try {
+            boolean wasStalled = !stalled.isEmpty();
+            stalled = checkInTime(all);
+            stalled.forEach(kept -> source.onNoAnswer().accept(kept.statement.earliestNanos));
+            if (wasStalled && stalled.isEmpty()) {
+                source.pool().replaceConnections(); // the check may have reached a new primary, and the others have not
+            }
+        } catch (RuntimeException e) {
+            SafeLog.log(Level.DEBUG, "the server did not tell whether it still runs abandoned statements", e);
+        } finally {
+            all.stream().filter(ended -> !stalled.contains(ended)).forEach(ended -> ended.giveBack.run());
+            boolean isStalled = !stalled.isEmpty();
+            isScheduled.set(false);
+            if (isStalled || !unchecked.isEmpty()) {
+                schedule(isStalled ? PAUSE : Duration.ZERO);
+            }
+        }
+    }
+
+    /** Uses another thread, because an application's data source may block for ever. */
+    private List<Kept> checkInTime(List<Kept> statements) {
+        if (checks.get() >= MOST_CHECKS) {
+            throw new IllegalStateException("the data source has returned no connection for the earlier checks");
+        }
+        var running = CompletableFuture.supplyAsync(() -> stillRunning(statements), checkers);
+        checks.incrementAndGet();
+        return threads.await(running.whenComplete((found, thrown) -> checks.decrementAndGet()), CHECK_TIME_LIMIT)
+                .orElseThrow(() -> new IllegalStateException("the check has not ended in time"));
+    }
+
+    private List<Kept> takeAll() {
+        List<Kept> added = List.copyOf(unchecked);
+        added.forEach(unchecked::remove);
+        return Stream.concat(stalled.stream(), added.stream()).toList();
+    }
+
+    private List<Kept> stillRunning(List<Kept> statements) {
+        Operation<List<Kept>> check = connection -> {
+            long asked = threads.clock().nanoTime();
+            List<RunningStatement> running = dialects.of(connection.jdbc()).runningStatements(connection.jdbc());
+            long answered = threads.clock().nanoTime();
+            return statements.stream()
+                    .filter(kept -> running.stream().anyMatch(each -> kept.statement.mayBe(each, asked, answered)))
+                    .toList();
+        };
+        return connections.runOnWorker(
+                new PendingOperation<>(
+                        check, Deadline.in(CHECK_TIME_LIMIT), new ConnectionPermit(threads, ended -> {})),
+                found -> found.stream().anyMatch(stalled::contains));
+    }
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.operation;
+
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** The dialect of a database whose product may be unknown until the first connection. Implementations are thread-safe. */
+public interface DialectSource {
+
+    /** Empty before the first connection. */
+    Optional<Dialect> known();
+
+    /** Selects the dialect unless it is known. Sends no request. */
+    Dialect of(Connection connection) throws SQLException;
+
+    /** They change when the product becomes known. */
+    ConnectionErrors errors();
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.operation;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.spi.Deadline;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Decides when an operation may close the connections of an application's pool to a read-only server, so that a new one can reach the
+ * primary. The application may still read through that pool, so the pause between searches doubles while they find nothing.
+ * Thread-safe.
+ */
+final class PrimarySearch {
+
+    private static final Duration LENGTH = Duration.ofMillis(400);
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(800);
+    private static final Duration LONGEST_PAUSE = FIRST_PAUSE.multipliedBy(4);
+
+    @GuardedBy("this")
+    private Duration pause = FIRST_PAUSE;
+
+    @GuardedBy("this")
+    private Deadline next = Deadline.in(Duration.ZERO);
+
+    /** Returns the end of a new search, or empty during the pause. */
+    synchronized Optional<Deadline> start(Deadline ofOperation) {
+        if (!next.hasPassed()) {
+            return Optional.empty();
+        }
+        if (next.plus(LONGEST_PAUSE).hasPassed()) {
+            pause = FIRST_PAUSE; // the last search belonged to an earlier outage
+        }
+        next = Deadline.in(pause);
+        pause = pause.compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : pause;
+        return Optional.of(ofOperation.share(2, Duration.ZERO).within(LENGTH));
+    }
+
+    /** Ends the pause, because the remaining connections to the former primary are of no use. */
+    synchronized void found() {
+        pause = FIRST_PAUSE;
+        next = Deadline.in(Duration.ZERO);
+    }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.pool;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.internal.support.Futures;
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
+import io.polylock.jdbc.internal.driver.UrlSyntax;
+import io.polylock.jdbc.internal.hosts.Hosts;
+import io.polylock.jdbc.internal.hosts.Node;
+import io.polylock.jdbc.internal.hosts.SingleWriter;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import javax.sql.DataSource;
+
+/**
+ * The connections of a backend.
+ *
+ * @param threads those of the backend, which closes them
+ * @param forOperations usually a pool
+ * @param pool the size and state of that pool
+ * @param forListening for the connection that receives notifications
+ * @param onNoAnswer gets the {@link LockClock#nanoTime} at which a statement was sent that got no answer for long
+ * @param onClose closes what the backend has opened
+ */
+public record ConnectionSource(
+        BackendThreads threads,
+        DataSource forOperations,
+        PoolState pool,
+        DataSource forListening,
+        LongConsumer onNoAnswer,
+        Runnable onClose) {
+
+    private static final Duration CLOSE_TIME_LIMIT = Duration.ofSeconds(1);
+
+    /** The least timeout that HikariCP accepts. Requests repeat their call of the pool until their own deadline. */
+    public static final int POOL_TIMEOUT_MILLIS = 250;
+
+    /** The time in which the driver validates an idle connection of the pool. */
+    public static final int VALIDATION_TIMEOUT_MILLIS = 1_000;
+
+    private static final long IDLE_MILLIS = 60_000;
+
+    /** Prepares a new session of the backend's own pool, and returns its connection or a wrapper. */
+    public interface SessionSetup {
+        Connection apply(Connection opened) throws SQLException;
+    }
+
+    /**
+     * The settings of the backend's own pool.
+     *
+     * @param config has the size and an isolation level. Without a level HikariCP reads it once, from its first connection, and if that
+     *     answer is late, no connection ever works
+     * @param hosts a data source without a pool for each host, in the order of the URL
+     */
+    public record Plan(HikariConfig config, Map<String, DataSource> hosts, Node.Reader nodes, SessionSetup setup) {}
+
+    /**
+     * The data source of an application, which stays open when the backend is closed.
+     *
+     * @param syntaxes the URLs of the supported databases
+     */
+    public static ConnectionSource ofApplication(DataSource dataSource, List<UrlSyntax> syntaxes) {
+        BackendThreads threads = newThreads();
+        return new ConnectionSource(
+                threads, dataSource, PoolState.of(dataSource, syntaxes, threads), dataSource, sent -> {}, () -> {});
+    }
+
+    /** The same connections for a further backend. On the data source of an application, it outlasts the close of the first one. */
+    public ConnectionSource forAnotherBackend() {
+        return pool.isOwn()
+                ? this
+                : new ConnectionSource(newThreads(), forOperations, pool, forListening, onNoAnswer, onClose);
+    }
+
+    private static BackendThreads newThreads() {
+        return new BackendThreads("polylock-jdbc", LockClock.system());
+    }
+
+    /** Creates a pool that opens no connection before the first request. */
+    public static ConnectionSource openPool(Plan plan) {
+        return openPool(plan, host -> host::getConnection, newThreads());
+    }
+
+    /** Creates a pool with the login and the session settings of this HikariCP pool, and replaces this source. */
+    public ConnectionSource openPoolLikeThis(Plan plan) {
+        HikariDataSource application = pool.hikari().orElseThrow();
+        plan.config.setConnectionInitSql(application.getConnectionInitSql());
+        plan.config.setCatalog(application.getCatalog());
+        return openPool(plan, host -> () -> DirectConnection.open(host, application), threads);
+    }
+
+    private static ConnectionSource openPool(
+            Plan plan, Function<DataSource, SqlSupplier<Connection>> login, BackendThreads threads) {
+        Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
+        plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
+        Optional<SingleWriter> writer = hosts.size() == 1
+                ? Optional.empty()
+                : Optional.of(new SingleWriter(new Hosts(hosts, plan.nodes, threads)));
+        SqlSupplier<Connection> connector =
+                writer.isPresent() ? writer.get() : hosts.values().iterator().next();
+        RetryingDataSource retrying = new RetryingDataSource(connector, plan.setup, threads.clock());
+        HikariDataSource pool = start(plan.config, retrying);
+        PoolState state = PoolState.of(pool, retrying);
+        writer.ifPresent(present -> present.onMove(state::replaceConnections));
+        return new ConnectionSource(
+                threads,
+                pool,
+                state,
+                new RetryingDataSource(connector, opened -> opened, threads.clock()),
+                sent -> writer.ifPresent(present -> present.doubt(sent)),
+                () -> close(pool, threads));
+    }
+
+    private static HikariDataSource start(HikariConfig config, RetryingDataSource retrying) {
+        config.setPoolName("polylock");
+        config.setDataSource(retrying);
+        config.setMinimumIdle(0);
+        config.setIdleTimeout(IDLE_MILLIS);
+        config.setConnectionTimeout(POOL_TIMEOUT_MILLIS);
+        config.setValidationTimeout(VALIDATION_TIMEOUT_MILLIS);
+        config.setInitializationFailTimeout(-1);
+        HikariDataSource pool = new HikariDataSource(config);
+        retrying.retryWhile(() -> !pool.isClosed() && pool.getHikariPoolMXBean().getThreadsAwaitingConnection() > 0);
+        return pool;
+    }
+
+    /** False for a pool of one connection, because the operations need that one. */
+    public boolean canListen() {
+        return !forListening.equals(forOperations) || pool.size() > 1;
+    }
+
+    /** Closes a pool, but waits for at most 1 s, because the pool waits for the server. */
+    private static void close(HikariDataSource pool, BackendThreads threads) {
+        CompletableFuture<Void> closed =
+                CompletableFuture.runAsync(pool::close, task -> LentConnection.inBackground(threads, task));
+        Futures.awaitAll(List.of(closed), threads.clock(), CLOSE_TIME_LIMIT);
+    }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Futures;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.operation.Operation;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.queue.RowTurns.Call;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.support.BatchedRequest;
+import io.polylock.spi.support.RequestQueue;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Lets requests of one kind share a statement, and with it a round trip and a commit, when they would wait for a connection or no thread
+ * waits for them. The shared statement decides only the ordinary cases. Each other request runs alone afterwards, so that a locked row or
+ * an error fails no other request. A request that has waited for its {@linkplain RowTurns turn} starts anew unless it is in
+ * doubt. Thread-safe.
+ *
+ * @param <R> the result of a request
+ */
+public final class StatementQueue<R> {
+
+    /** The owner token, the TTL and the framing of the values. */
+    private static final int FIXED_BYTES = 96;
+
+    /**
+     * A statement for requests of one mode with different {@linkplain Decision#subject subjects}, whose time limits are the time that they
+     * have left. Returns its decisions by subject. A request without one is undecided.
+     */
+    public interface SharedStatement<R> {
+        Map<String, Decision<R>> run(TimedConnection connection, List<LockRequest> requests) throws SQLException;
+    }
+
+    private final RequestQueue<LockRequest, Decision<R>> queue;
+    private final RowTurns<R> turns;
+    private final RowMarks marks;
+    private final OperationExecutor executor;
+    private final IntSupplier mostRequests;
+    private final SharedStatement<R> statement;
+
+    StatementQueue(Queues queues, int connections, RowTurns<R> turns, SharedStatement<R> statement) {
+        this.executor = queues.executor();
+        this.marks = queues.marks();
+        this.turns = turns;
+        this.statement = statement;
+        this.mostRequests = queues.mostShared();
+        this.queue = new RequestQueue<>(queues.pool(), connections, this::bytes, batch -> batch.stream()
+                .collect(Collectors.groupingBy(request -> request.content().mode()))
+                .values()
+                .forEach(this::runBatch));
+    }
+
+    public R run(LockRequest request, Operation<R> alone) {
+        Call<R> call = turns.call(request, Deadline.in(request.answerWithin()), alone);
+        Decision<R> decision = marks.isOrdinary(call.name())
+                ? queue.call(request, call.deadline(), first -> runIfRowIsFree(call, first))
+                : new Decision.Undecided<>();
+        while (true) {
+            if (decision instanceof Decision.Answer<R> answer) {
+                return answer.result();
+            }
+            try {
+                Optional<R> result = turns.runOrWait(call);
+                if (result.isPresent()) {
+                    return conclusive(decision, result.get());
+                }
+            } catch (LockBackendException e) {
+                throw failureAfter(decision, e);
+            }
+            if (mayShare(call, decision)) {
+                decision = queue.call(request, call.deadline());
+            }
+        }
+    }
+
+    private void runIfRowIsFree(Call<R> call, BatchedRequest<LockRequest, Decision<R>> request) {
+        if (turns.rows().tryEnter(call.name())) {
+            request.answered(Decision.of(turns.runEntered(call)));
+        }
+    }
+
+    /** As {@link #run}, but never blocks. */
+    public CompletableFuture<R> submit(LockRequest request, Operation<R> alone) {
+        if (executor.threads().isClosed()) {
+            return CompletableFuture.failedFuture(executor.errors().backendClosed());
+        }
+        return submit(turns.call(request, Deadline.in(request.answerWithin()), alone), new Decision.Undecided<>());
+    }
+
+    private CompletableFuture<R> submit(Call<R> call, Decision<R> earlier) {
+        return mayShare(call, earlier)
+                ? queue.submit(call.request(), call.deadline()).thenCompose(decision -> submitAfter(call, decision))
+                : submitAfter(call, earlier);
+    }
+
+    private CompletableFuture<R> submitAfter(Call<R> call, Decision<R> decision) {
+        if (decision instanceof Decision.Answer<R> answer) {
+            return CompletableFuture.completedFuture(answer.result());
+        }
+        return turns.submitOrWait(call)
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
+                        Futures.withoutWrapper(thrown) instanceof LockBackendException failure
+                                ? failureAfter(decision, failure)
+                                : thrown))
+                .thenCompose(result -> result.isPresent()
+                        ? CompletableFuture.completedFuture(conclusive(decision, result.get()))
+                        : submit(call, decision));
+    }
+
+    private boolean mayShare(Call<R> call, Decision<R> earlier) {
+        return earlier instanceof Decision.Undecided && marks.isOrdinary(call.name());
+    }
+
+    private void runBatch(List<BatchedRequest<LockRequest, Decision<R>>> batch) {
+        try {
+            Map<String, Decision<R>> decisions = runShared(batch);
+            for (var request : batch) {
+                Decision<R> decision =
+                        decisions.getOrDefault(Decision.subject(request.content()), new Decision.Undecided<>());
+                request.answered(request.isWritten() ? decision : forOther(decision, request.content()));
+            }
+        } catch (LockBackendException e) {
+            boolean wasSent = batch.stream().anyMatch(BatchedRequest::isWritten);
+            for (var request : batch) {
+                if (wasSent && !(request.isWritten() && e.outcome() == Outcome.UNKNOWN)) {
+                    request.answered(new Decision.Undecided<>());
+                } else {
+                    request.batchFailed(e);
+                }
+            }
+        }
+    }
+
+    private Map<String, Decision<R>> runShared(List<BatchedRequest<LockRequest, Decision<R>>> batch) {
+        // a statement changes each subject only once
+        Map<String, BatchedRequest<LockRequest, Decision<R>>> first = new HashMap<>();
+        batch.forEach(request -> first.putIfAbsent(Decision.subject(request.content()), request));
+        Set<String> entered = turns.rows()
+                .enterShared(batch.stream().map(StatementQueue::name).collect(Collectors.toSet()));
+        if (entered.isEmpty()) {
+            return Map.of();
+        }
+        return turns.runAndLeave(entered, BatchedRequest.latestDeadline(batch), connection -> {
+            List<LockRequest> claimed = first.values().stream()
+                    .filter(request -> entered.contains(name(request)) && request.claim())
+                    .map(request -> request.content()
+                            .withAnswerWithin(Duration.ofMillis(
+                                    Math.max(1, request.deadline().remainingMillis()))))
+                    .toList();
+            return claimed.isEmpty() ? Map.of() : decide(connection, claimed);
+        });
+    }
+
+    private Map<String, Decision<R>> decide(TimedConnection connection, List<LockRequest> requests)
+            throws SQLException {
+        try {
+            Map<String, Decision<R>> decisions = statement.run(connection, requests);
+            requests.stream()
+                    .filter(request -> !(decisions.get(Decision.subject(request)) instanceof Decision.Answer))
+                    .forEach(this::suspect);
+            return decisions;
+        } catch (SQLException e) {
+            if (marks.hasWaitedForRow(e)) {
+                requests.forEach(this::suspect);
+            }
+            throw e;
+        }
+    }
+
+    private void suspect(LockRequest request) {
+        marks.mark(request.name().value(), RowMarks.State.SUSPECT);
+    }
+
+    private Decision<R> forOther(Decision<R> decision, LockRequest other) {
+        Optional<R> result = decision instanceof Decision.Answer<R> answer
+                ? answer.forOthers().apply(other)
+                : Optional.empty();
+        return result.map(Decision::of).orElseGet(Decision.Undecided::new);
+    }
+
+    private R conclusive(Decision<R> decision, R result) {
+        if (decision instanceof Decision.InDoubt<R> doubt
+                && !doubt.isConclusive().test(result)) {
+            throw new LockBackendException(
+                    Outcome.UNKNOWN,
+                    executor.errors().server() + " gave no answer to a shared statement" + ConnectionErrors.IN_DOUBT);
+        }
+        return result;
+    }
+
+    /** A repetition that was not applied tells nothing about a statement in doubt. */
+    private LockBackendException failureAfter(Decision<R> decision, LockBackendException failure) {
+        return decision instanceof Decision.InDoubt && failure.outcome() != Outcome.UNKNOWN
+                ? new LockBackendException(Outcome.UNKNOWN, failure.getMessage() + ConnectionErrors.IN_DOUBT, failure)
+                : failure;
+    }
+
+    private static String name(BatchedRequest<LockRequest, ?> request) {
+        return request.content().name().value();
+    }
+
+    /** A release sends the name twice. A request counts as at least its share of a full statement. */
+    private int bytes(LockRequest request) {
+        int bytes = FIXED_BYTES
+                + 2 * request.name().value().getBytes(UTF_8).length
+                + request.label().getBytes(UTF_8).length;
+        return Math.max(bytes, RequestQueue.MOST_BYTES / mostRequests.getAsInt() + 1);
+    }
+}
