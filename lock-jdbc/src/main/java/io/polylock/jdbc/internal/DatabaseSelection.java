@@ -10,8 +10,10 @@ import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.postgresql.PostgresErrors;
 import io.polylock.jdbc.internal.table.DatabaseParts;
+import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockRequest;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -54,6 +56,10 @@ final class DatabaseSelection implements DialectSource {
         return selected.orElseThrow();
     }
 
+    LeaseStatements leasesOf(LockRequest request) {
+        return request.isRead() ? get().readers() : get().writers();
+    }
+
     /** Connects if the product is not known yet. */
     DatabaseParts await(Deadline deadline) {
         return selected.orElseGet(() -> executor.run(deadline, connection -> get()));
@@ -69,7 +75,7 @@ final class DatabaseSelection implements DialectSource {
 
     @Override
     public ConnectionErrors errors() {
-        return selected.map(parts -> parts.dialect().errors()).orElse(ofUnknown);
+        return selected.map(DatabaseParts::errors).orElse(ofUnknown);
     }
 
     @Override
@@ -77,8 +83,8 @@ final class DatabaseSelection implements DialectSource {
         return selected.map(DatabaseParts::dialect);
     }
 
-    /** A batch that waits for the first connection must suit each product. */
-    int mostSharedRequests() {
+    @Override
+    public int mostSharedRequests() {
         return selected.map(DatabaseParts::mostSharedRequests).orElse(MySqlDatabase.MOST_SHARED_REQUESTS);
     }
 

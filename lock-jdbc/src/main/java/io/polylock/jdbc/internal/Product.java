@@ -42,7 +42,7 @@ public enum Product {
     }
 
     /** The product with a name that a driver reports. */
-    public static Optional<Product> ofName(String name) {
+    static Optional<Product> ofName(String name) {
         return switch (name) {
             case "PostgreSQL" -> Optional.of(POSTGRESQL);
             case "MySQL", "MariaDB" -> Optional.of(MYSQL);
@@ -72,7 +72,7 @@ public enum Product {
     }
 
     /** The name in messages. */
-    public String title() {
+    String title() {
         return this == POSTGRESQL ? "PostgreSQL" : MySqlUrl.PRODUCTS;
     }
 

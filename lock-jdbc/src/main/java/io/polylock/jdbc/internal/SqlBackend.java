@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.jdbc.internal.operation.Operation;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.queue.Queues;
 import io.polylock.jdbc.internal.queue.RowTurns;
 import io.polylock.jdbc.internal.queue.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
-import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
@@ -42,7 +40,6 @@ public final class SqlBackend implements LockBackend {
     private final StatementQueue<Acquisition> acquires;
     private final StatementQueue<ReleaseResult> releases;
 
-    private final RowTurns<Boolean> holdBacks;
     private final IdleRowCleanup cleanup;
     private final SqlRenewals renewals;
     private final List<BackendFeature> features = new ArrayList<>();
@@ -58,18 +55,23 @@ public final class SqlBackend implements LockBackend {
         this.closeConnections = target.connections().onClose();
         this.database = new DatabaseSelection(target, settings);
         this.executor = database.executor();
-        Queues queues =
-                Queues.of(executor, target.connections().pool().concurrency(), database, database::mostSharedRequests);
-        this.acquires =
-                queues.acquires((connection, batch) -> leasesOf(batch.get(0)).acquireAll(connection, batch));
-        this.releases =
-                queues.releases((connection, batch) -> leasesOf(batch.get(0)).releaseAll(connection, batch));
-        this.holdBacks = queues.unreservedTurns();
+        Queues queues = Queues.of(executor, database);
+        this.acquires = queues.acquires(
+                (connection, request) -> database.leasesOf(request).acquire(connection, request),
+                (connection, batch) -> database.leasesOf(batch.get(0)).acquireAll(connection, batch));
+        this.releases = queues.releases(
+                (connection, request) -> database.leasesOf(request).release(connection, request),
+                (connection, batch) -> database.leasesOf(batch.get(0)).releaseAll(connection, batch));
+        // has turns of its own, because the readers of a busy lock would keep it waiting
+        RowTurns<Boolean> holdBacks = queues.unreservedTurns((connection, request) -> {
+            database.get().readers().holdBack(connection, request);
+            return true;
+        });
         this.cleanup = new IdleRowCleanup(() -> database.get().deletion(), executor, settings.retention());
-        this.renewals = new SqlRenewals(database, queues.renewalTurns());
+        this.renewals = new SqlRenewals(database, queues);
         features.add(renewals);
         features.add(new Features());
-        features.add(ReadLeases.of(front, this::holdBackReaders));
+        features.add(ReadLeases.of(front, request -> holdBacks.run(request, Deadline.in(request.answerWithin()))));
         features.add(new SqlInspection(executor, () -> database.get().holders()));
         if (target.connections().canListen()) {
             features.add(new SqlSignals(database));
@@ -89,7 +91,7 @@ public final class SqlBackend implements LockBackend {
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         UnaryOperator<Acquisition> answered = acquiring(request);
-        return answered.apply(acquires.run(request, acquireAlone(request)));
+        return answered.apply(acquires.run(request));
     }
 
     @Override
@@ -99,15 +101,7 @@ public final class SqlBackend implements LockBackend {
 
     @Override
     public Ownership release(LockRequest request) {
-        return released(request, releases.run(request, releaseAlone(request)));
-    }
-
-    /** Has turns of its own, because the readers of a busy lock would keep it waiting. */
-    private void holdBackReaders(LockRequest request) {
-        holdBacks.run(request, Deadline.in(request.answerWithin()), connection -> {
-            database.get().readers().holdBack(connection, request);
-            return true;
-        });
+        return released(request, releases.run(request));
     }
 
     @Override
@@ -130,10 +124,6 @@ public final class SqlBackend implements LockBackend {
         return database.toString();
     }
 
-    private Operation<Acquisition> acquireAlone(LockRequest request) {
-        return connection -> leasesOf(request).acquire(connection, request);
-    }
-
     /** To be called before an acquire request is sent. The result takes its answer. */
     private UnaryOperator<Acquisition> acquiring(LockRequest request) {
         Optional<Consumer<Acquisition>> signals =
@@ -143,14 +133,6 @@ public final class SqlBackend implements LockBackend {
             cleanup.startIfDue(request.name());
             return answer;
         };
-    }
-
-    private Operation<ReleaseResult> releaseAlone(LockRequest request) {
-        return connection -> leasesOf(request).release(connection, request);
-    }
-
-    private LeaseStatements leasesOf(LockRequest request) {
-        return database.get().leasesOf(request);
     }
 
     private Ownership released(LockRequest request, ReleaseResult result) {
@@ -168,12 +150,12 @@ public final class SqlBackend implements LockBackend {
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
             UnaryOperator<Acquisition> answered = acquiring(request);
-            return acquires.submit(request, acquireAlone(request)).thenApply(answered);
+            return acquires.submit(request).thenApply(answered);
         }
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            return releases.submit(request, releaseAlone(request)).thenApply(result -> released(request, result));
+            return releases.submit(request).thenApply(result -> released(request, result));
         }
 
         @Override

@@ -4,8 +4,9 @@ package io.polylock.jdbc.internal;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
-import io.polylock.jdbc.internal.operation.Operation;
+import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.queue.Queues;
 import io.polylock.jdbc.internal.queue.RowTurns;
 import io.polylock.jdbc.internal.table.BatchStatements;
 import io.polylock.spi.BatchRenewal;
@@ -14,6 +15,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,21 +43,23 @@ final class SqlRenewals implements BatchRenewal {
     private final RowTurns<Ownership> ofReaders;
     private final Map<OwnerToken, Long> startNanos = new ConcurrentHashMap<>();
 
-    SqlRenewals(DatabaseSelection database, RowTurns<Ownership> ofReaders) {
+    SqlRenewals(DatabaseSelection database, Queues queues) {
         this.database = database;
         this.executor = database.executor();
-        this.ofReaders = ofReaders;
+        this.ofReaders = queues.renewalTurns(this::renewOn);
     }
 
     /** Readers take turns, because hundreds of them may renew in one row. The only holder of an exclusive lock waits for nothing. */
     Ownership renew(LockRequest request) {
         Deadline deadline = Deadline.in(request.answerWithin());
-        Operation<Ownership> renewal =
-                connection -> database.get().leasesOf(request).renew(connection, request);
-        return watching(
-                List.of(request),
-                deadline,
-                () -> request.isRead() ? ofReaders.run(request, deadline, renewal) : executor.run(deadline, renewal));
+        Supplier<Ownership> renewal = () -> request.isRead()
+                ? ofReaders.run(request, deadline)
+                : executor.run(deadline, connection -> renewOn(connection, request));
+        return watching(List.of(request), deadline, renewal);
+    }
+
+    private Ownership renewOn(TimedConnection connection, LockRequest request) throws SQLException {
+        return database.leasesOf(request).renew(connection, request);
     }
 
     @Override

@@ -3,24 +3,26 @@ package io.polylock.jdbc.internal.driver;
 
 import io.polylock.spi.Deadline;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A flag that clears itself after a time. Thread-safe. */
 public final class ExpiringFlag {
 
-    private final AtomicReference<Deadline> end = new AtomicReference<>(Deadline.in(Duration.ZERO));
+    private final AtomicLong endNanos =
+            new AtomicLong(Deadline.in(Duration.ZERO).nanos());
 
     public void setFor(Duration time) {
-        end.set(Deadline.in(time));
+        endNanos.set(Deadline.in(time).nanos());
     }
 
     /** Returns false, and changes nothing, if the flag is set. */
     public boolean trySetFor(Duration time) {
-        Deadline last = end.get();
-        return last.hasPassed() && end.compareAndSet(last, Deadline.in(time));
+        long last = endNanos.get();
+        return new Deadline(last).hasPassed()
+                && endNanos.compareAndSet(last, Deadline.in(time).nanos());
     }
 
     public boolean isSet() {
-        return !end.get().hasPassed();
+        return !new Deadline(endNanos.get()).hasPassed();
     }
 }

@@ -55,7 +55,9 @@ public interface FenceTable {
     List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException;
 
     /** Locks the rows and compares them with the snapshot of the transaction, unless {@link #claim} fails by itself on a stale one. */
-    boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException;
+    default boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
+        return false;
+    }
 
     /** Returns whether the holder uses the table of this connection, and has not ended. */
     boolean isOpen(FenceConnection connection, Holder holder) throws SQLException;

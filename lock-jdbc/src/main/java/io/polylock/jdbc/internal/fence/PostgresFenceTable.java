@@ -52,11 +52,6 @@ final class PostgresFenceTable implements FenceTable {
     }
 
     @Override
-    public boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) {
-        return false;
-    }
-
-    @Override
     public boolean isOpen(FenceConnection connection, Holder holder) throws SQLException {
         return connection
                 .query(IS_OPEN, List.of(holder.location(), holder.id()), row -> row.getBoolean(1))

@@ -111,13 +111,13 @@ final class Succession {
     /** The other hosts that can commit, and may lack the locks of the writer. */
     synchronized List<String> rivals(Survey survey) {
         return writers(survey).stream()
-                .filter(other -> !survey.node(other).sharesDataWith(writer))
+                .filter(other -> !sharesData(survey.node(other)))
                 .toList();
     }
 
     synchronized List<String> peers(Survey survey) {
         return writers(survey).stream()
-                .filter(other -> survey.node(other).sharesDataWith(writer) || (proxies.contains(other) && !isCluster()))
+                .filter(other -> sharesData(survey.node(other)) || isProxy(other))
                 .toList();
     }
 
@@ -137,12 +137,22 @@ final class Succession {
 
     /** To be called if the manager stays with a writer that can commit. Warns once of each rival. */
     synchronized void stayDespiteRivals(Survey survey) {
-        rivals(survey).stream()
-                .filter(competitors::add)
-                .forEach(other -> SafeLog.log(
+        for (String other : rivals(survey)) {
+            if (competitors.add(other)) {
+                SafeLog.log(
                         Level.WARNING,
                         "the host " + other + " is writable, but the manager keeps its locks on " + host
-                                + ", which is writable too; make the one that is not the primary read-only"));
+                                + ", which is writable too; make the one that is not the primary read-only");
+            }
+        }
+    }
+
+    private synchronized boolean sharesData(Node other) {
+        return other.sharesDataWith(writer);
+    }
+
+    private synchronized boolean isProxy(String other) {
+        return proxies.contains(other) && !isCluster();
     }
 
     private synchronized boolean wasPromoted(String other, Survey survey) {

@@ -46,9 +46,10 @@ record MySqlBatchRenewal(
             int count = executor.run(deadline, connection -> renew(connection, requests, rowWaitEnd(deadline)));
             return count == requests.size() ? Collections.nCopies(count, HELD) : probeAll(requests, deadline);
         } catch (LockBackendException e) {
-            return e.outcome() == Outcome.REFUSED
-                    ? BatchStatements.allFailed(requests, e)
-                    : renewUnlocked(requests, e, deadline);
+            if (e.outcome() == Outcome.REFUSED) {
+                throw e;
+            }
+            return renewUnlocked(requests, e, deadline);
         }
     }
 
@@ -94,7 +95,7 @@ record MySqlBatchRenewal(
                     request -> attempted.contains(request.name().value()) ? HELD : new RenewResult.Failed(first),
                     deadline);
         } catch (LockBackendException e) {
-            return BatchStatements.allFailed(requests, first.outcome() == Outcome.UNKNOWN ? first : e);
+            throw first.outcome() == Outcome.UNKNOWN ? first : e;
         }
     }
 

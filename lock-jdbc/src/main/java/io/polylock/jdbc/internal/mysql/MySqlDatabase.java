@@ -34,7 +34,8 @@ public final class MySqlDatabase {
         var leases = new MySqlLeases(table, timed, errors, signals, shared);
         var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
         return new DatabaseParts(
-                new MySqlDialect(errors, table, executor.threads().clock()),
+                new MySqlDialect(errors, table, timed, executor.threads().clock()),
+                errors.general(),
                 leases,
                 new MySqlReaders(table, timed, leases, shared),
                 MOST_SHARED_REQUESTS,

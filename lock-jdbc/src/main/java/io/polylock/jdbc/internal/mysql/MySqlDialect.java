@@ -3,10 +3,10 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.operation.Dialect;
@@ -17,13 +17,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 
 /**
  * The connections of MySQL and MariaDB. The drivers cannot cancel on a closed connection, so {@link TimedStatements} ends statements before
  * the deadline. Thread-safe.
  */
-record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) implements Dialect {
+record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed, LockClock clock) implements Dialect {
 
     /** Requests for a row that the cleanup has just deleted can deadlock. */
     private static final int ATTEMPTS = 3;
@@ -35,11 +35,6 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) 
     /** Needs no right, because each user sees its own sessions. */
     private static final String RUNNING =
             "SELECT ID, TIME, INFO FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO IS NOT NULL";
-
-    @Override
-    public ConnectionErrors errors() {
-        return mySqlErrors.general();
-    }
 
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {
@@ -58,21 +53,18 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) 
     }
 
     @Override
-    public OptionalLong session(Connection connection) {
-        return DriverValue.read(SESSION, connection, Long.class).stream()
-                .mapToLong(id -> id)
-                .findAny();
+    public Optional<Long> session(Connection connection) {
+        return DriverValue.read(SESSION, connection, Long.class);
     }
 
     /** The server compares whole seconds of its clock. */
     @Override
     public List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return PlainSql.query(connection, RUNNING, row -> {
-                    Duration age = Duration.ofSeconds(row.getLong(2));
-                    return new RunningStatement(
-                            row.getLong(1), row.getString(3), age.minusSeconds(1), age.plusSeconds(1));
-                })
-                .stream()
+        RowMapper<RunningStatement> reader = row -> {
+            Duration age = Duration.ofSeconds(row.getLong(2));
+            return new RunningStatement(row.getLong(1), row.getString(3), age.minusSeconds(1), age.plusSeconds(1));
+        };
+        return PlainSql.query(connection, RUNNING, reader).stream()
                 .filter(running -> running.text().contains(table.name()))
                 .toList();
     }
@@ -101,7 +93,7 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) 
     /** A node of Galera lets statements wait while it is the source of a backup, and the other nodes go on. */
     private boolean isPausedNode(BorrowedConnection borrowed, SQLException failure) {
         try {
-            return table.isOnGalera()
+            return timed.isOnGalera()
                     && MySqlErrors.hasWaitedTooLong(failure)
                     && MySqlNode.read(borrowed.connection(), clock).role() != Node.Role.WRITER;
         } catch (SQLException e) {
@@ -112,7 +104,7 @@ record MySqlDialect(MySqlErrors mySqlErrors, MySqlTable table, LockClock clock) 
     /** A refusal may have its cause in the table, so that is checked again. */
     @Override
     public LockBackendException statementFailed(Throwable failure) {
-        LockBackendException converted = mySqlErrors.statementFailed(failure, table.name());
+        LockBackendException converted = errors.statementFailed(failure, table.name());
         if (converted.outcome() == Outcome.REFUSED) {
             table.forgetCheck();
         }

@@ -17,8 +17,10 @@ import java.util.Set;
 /**
  * Converts errors of MySQL and MariaDB, by their numbers. Only the listed ones are known to have rolled their statement back. After any
  * other the outcome is unknown, because a server also reports errors of a commit.
+ *
+ * @param general the errors that are the same on all databases
  */
-public final class MySqlErrors {
+public record MySqlErrors(ConnectionErrors general) {
 
     /** A lock wait timeout, and MariaDB's {@code max_statement_time}. */
     private static final Set<Integer> WAITED_TOO_LONG = Set.of(1205, 1969);
@@ -52,10 +54,8 @@ public final class MySqlErrors {
             Map.entry(3159, "demands TLS (set sslMode)"),
             Map.entry(4151, "has locked the account"));
 
-    private final ConnectionErrors general;
-
     MySqlErrors(LockTable table, String server) {
-        this.general = new ConnectionErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal);
+        this(new ConnectionErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal));
     }
 
     /** What the server said about a login that another attempt would not change. Empty for other failures. */
@@ -96,11 +96,6 @@ public final class MySqlErrors {
 
     static boolean isTokenLimit(Throwable failure) {
         return CHECK_VIOLATED.contains(number(failure));
-    }
-
-    /** The errors that are the same on all databases. */
-    ConnectionErrors general() {
-        return general;
     }
 
     /**

@@ -119,6 +119,11 @@ record MySqlLeases(
         if (key == MySqlStatements.OTHER_OWNER) {
             return ReleaseResult.OTHER_OWNER;
         }
+        return released(key);
+    }
+
+    /** Converts the key of a lease that was held. */
+    static ReleaseResult released(long key) {
         return key == MySqlStatements.HELD_WITH_WAITERS ? ReleaseResult.OTHERS_WAIT : ReleaseResult.NOBODY_WAITS;
     }
 

@@ -7,8 +7,9 @@ import io.polylock.jdbc.internal.hosts.Node.Role;
 import io.polylock.spi.LockClock;
 import java.math.BigDecimal;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.Arrays;
+import java.sql.Statement;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -94,9 +95,13 @@ final class MySqlNode {
     }
 
     static Map<String, String> show(Connection connection, String command) throws SQLException {
-        Map<String, String> values = new HashMap<>();
-        PlainSql.query(connection, command, row -> Arrays.asList(row.getString(1), row.getString(2)))
-                .forEach(row -> values.put(row.get(0).toLowerCase(Locale.ROOT), row.get(1)));
-        return values;
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(command)) {
+            Map<String, String> values = new HashMap<>();
+            while (rows.next()) {
+                values.put(rows.getString(1).toLowerCase(Locale.ROOT), rows.getString(2));
+            }
+            return values;
+        }
     }
 }

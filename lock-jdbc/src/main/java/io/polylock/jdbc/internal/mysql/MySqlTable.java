@@ -43,9 +43,6 @@ final class MySqlTable {
     private volatile Optional<Server> server = Optional.empty();
     private volatile Optional<Checked> checked = Optional.empty();
 
-    /** Set before the first query, which a node without its cluster ends like a wait for a row. */
-    private volatile boolean onGalera;
-
     /** A table that can keep locks. */
     private record Checked(MySqlStatements statements, Optional<String> changeForReaders) {}
 
@@ -152,10 +149,6 @@ final class MySqlTable {
         return Set.copyOf(timed.query(connection, query, row -> LockRow.text(row, 1)));
     }
 
-    boolean isOnGalera() {
-        return onGalera;
-    }
-
     void forgetCheck() {
         checked = Optional.empty();
     }
@@ -200,8 +193,7 @@ final class MySqlTable {
                         .filter(Matcher::matches)
                         .map(url -> URLDecoder.decode(url.group(1).replace("+", "%2B"), UTF_8));
         if (MySqlNode.isGalera(connection.jdbc())) {
-            onGalera = true;
-            timed.awaitOtherNodes();
+            timed.markGalera(); // before the first query, which a node without its cluster ends like a wait for a row
         }
         return timed.query(connection, SETTINGS, row -> {
                     if (row.getBoolean(4)) {

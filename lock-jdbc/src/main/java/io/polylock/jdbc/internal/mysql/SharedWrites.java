@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.mysql;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.mysql.sql.Interest;
@@ -56,11 +57,6 @@ record SharedWrites(
     private static final Decision<ReleaseResult> MAY_BE_RELEASED =
             new Decision.InDoubt<>(result -> result.ownership() == Ownership.HELD);
 
-    /** Writes the sorted requests, and converts the reply. */
-    private interface Write<R> {
-        Map<String, Decision<R>> run(List<LockRequest> sorted) throws SQLException;
-    }
-
     Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         return attempt(requests, MAY_BE_GRANTED, sorted -> {
@@ -89,12 +85,7 @@ record SharedWrites(
             for (int i = 0; i < sorted.size(); i++) {
                 long bits = (reply.key() >> (2 * i)) & 3;
                 if (bits != 0) {
-                    released.put(
-                            Decision.subject(sorted.get(i)),
-                            Decision.of(
-                                    bits == MySqlStatements.HELD_WITH_WAITERS
-                                            ? ReleaseResult.OTHERS_WAIT
-                                            : ReleaseResult.NOBODY_WAITS));
+                    released.put(Decision.subject(sorted.get(i)), Decision.of(MySqlLeases.released(bits)));
                 }
             }
             // a trigger or a proxy may have changed the key
@@ -105,11 +96,15 @@ record SharedWrites(
         });
     }
 
-    /** Lets the requests run alone after an error that one row may have caused. */
+    /** Writes the sorted requests. Lets them run alone after an error that one row may have caused. */
     private static <R> Map<String, Decision<R>> attempt(
-            List<LockRequest> requests, Decision<R> ifCancelled, Write<R> write) throws SQLException {
+            List<LockRequest> requests,
+            Decision<R> ifCancelled,
+            SqlFunction<List<LockRequest>, Map<String, Decision<R>>> write)
+            throws SQLException {
         try {
-            return write.run(requests.stream().sorted(MySqlStatements.ROW_ORDER).toList());
+            return write.apply(
+                    requests.stream().sorted(MySqlStatements.ROW_ORDER).toList());
         } catch (SQLException e) {
             if (MySqlErrors.isCancellation(e)) {
                 return bySubject(requests, request -> ifCancelled);

@@ -5,6 +5,7 @@ import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.operation.Cancellation;
@@ -41,7 +42,7 @@ final class TimedStatements {
     private final ConnectionErrors errors;
     private final BackendThreads threads;
     private volatile boolean cancels;
-    private volatile String ofGalera = "";
+    private volatile boolean onGalera;
 
     /**
      * The reply to a write.
@@ -50,10 +51,6 @@ final class TimedStatements {
      * @param key the last argument of {@code LAST_INSERT_ID}, or 0
      */
     record Reply(int count, long key) {}
-
-    private interface Execution<T> {
-        T run(PreparedStatement statement) throws SQLException;
-    }
 
     TimedStatements(ConnectionErrors errors, BackendThreads threads) {
         this.threads = threads;
@@ -66,8 +63,12 @@ final class TimedStatements {
     }
 
     /** Lets a node of Galera apply the commits of the others before each statement, which could otherwise read old rows. */
-    void awaitOtherNodes() {
-        ofGalera = "wsrep_sync_wait = 7, ";
+    void markGalera() {
+        onGalera = true;
+    }
+
+    boolean isOnGalera() {
+        return onGalera;
     }
 
     Reply update(TimedConnection connection, BoundSql sql) throws SQLException {
@@ -88,7 +89,8 @@ final class TimedStatements {
         return run(connection, sql, connection.deadline(), statement -> mapper.readAll(statement.executeQuery()));
     }
 
-    private <T> T run(TimedConnection connection, BoundSql sql, Deadline onServer, Execution<T> execution)
+    private <T> T run(
+            TimedConnection connection, BoundSql sql, Deadline onServer, SqlFunction<PreparedStatement, T> execution)
             throws SQLException {
         if (connection.deadline().hasPassed()) {
             throw errors.deadlinePassed();
@@ -98,27 +100,26 @@ final class TimedStatements {
             for (Object value : sql.values()) {
                 statement.setObject(++index, value);
             }
-            if (connection
-                    .deadline()
-                    .hasPassed()) { // Connector/J hides a timeout while it prepares, although it closes its socket
+            // Connector/J hides a timeout while it prepares, although it closes its socket
+            if (connection.deadline().hasPassed()) {
                 LentConnection.abort(connection.jdbc());
             }
             if (onServer.hasPassed()) { // a cancel request would arrive before the statement
                 throw errors.deadlinePassed();
             }
             if (!cancels) {
-                return execution.run(statement);
+                return execution.apply(statement);
             }
             Statement ofDriver = unwrap(statement);
             AtomicBoolean isOver = new AtomicBoolean();
-            Optional<Scheduled> timeout =
-                    threads.atDeadline(Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3)), () -> {
-                        if (!isOver.getAndSet(true)) {
-                            var unused = Cancellation.start(threads, ofDriver::cancel);
-                        }
-                    });
+            Deadline cancel = Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3));
+            Optional<Scheduled> timeout = threads.atDeadline(cancel, () -> {
+                if (!isOver.getAndSet(true)) {
+                    var unused = Cancellation.start(threads, ofDriver::cancel);
+                }
+            });
             try {
-                return execution.run(statement);
+                return execution.apply(statement);
             } finally {
                 timeout.ifPresent(Scheduled::cancel);
                 if (isOver.getAndSet(true)) {
@@ -150,7 +151,8 @@ final class TimedStatements {
     private String limitOfMariaDb(Deadline deadline) {
         long millis = Math.max(1, deadline.remainingMillis() * 7L / 10);
         long step = Math.max(1, Long.highestOneBit(millis) >> (LIMIT_BITS - 1));
-        return "/*M! SET STATEMENT " + ofGalera + "sql_safe_updates = 0, max_statement_time = "
-                + BigDecimal.valueOf(millis / step * step, 3) + " FOR */ ";
+        return "/*M! SET STATEMENT " + (onGalera ? "wsrep_sync_wait = 7, " : "")
+                + "sql_safe_updates = 0, max_statement_time = " + BigDecimal.valueOf(millis / step * step, 3)
+                + " FOR */ ";
     }
 }

@@ -10,7 +10,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -56,7 +56,7 @@ final class AbandonedStatements {
      * @param earliestNanos before it was sent
      * @param latestNanos when it was abandoned
      */
-    record Statement(OptionalLong session, long earliestNanos, long latestNanos) {
+    record Statement(Optional<Long> session, long earliestNanos, long latestNanos) {
 
         /** Compares the times too, because the session may be unknown, or another server may have one with the same number. */
         boolean mayBe(RunningStatement running, long askedNanos, long answeredNanos) {
@@ -94,7 +94,14 @@ final class AbandonedStatements {
         return stalled.size();
     }
 
-    void add(Statement statement, Runnable giveBack) {
+    /** Checks for a statement that holds no permit here, unless a stall is known. */
+    void addOverdue(long sentNanos) {
+        if (stalled.isEmpty()) {
+            add(new Statement(Optional.empty(), sentNanos, threads.clock().nanoTime()), () -> {});
+        }
+    }
+
+    private void add(Statement statement, Runnable giveBack) {
         unchecked.add(new Kept(statement, giveBack));
         schedule(Duration.ZERO);
     }

@@ -9,7 +9,6 @@ import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -21,7 +20,7 @@ public final class BorrowedConnection {
     private final Connection lent;
     private final Connection connection;
     private Optional<SqlAction> cancellation = Optional.empty();
-    private OptionalLong session = OptionalLong.empty();
+    private Optional<Long> session = Optional.empty();
     private Optional<Settings> settings = Optional.empty();
     private Optional<ConnectionPermit> abandonedStatement = Optional.empty();
     private volatile boolean broken;

@@ -5,7 +5,6 @@ import io.polylock.jdbc.internal.driver.SqlAction;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -35,7 +34,7 @@ public final class ConnectionPermit {
     }
 
     /** Records a statement that got no answer, and adds a holder that cancels it. Only a holder may call this. */
-    void abandon(OptionalLong session) {
+    void abandon(Optional<Long> session) {
         abandoned = Optional.of(new AbandonedStatements.Statement(
                 session, takenNanos, threads.clock().nanoTime()));
         holders.incrementAndGet();

@@ -2,19 +2,15 @@
 package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.SqlAction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** What the handling of connections needs to know about a database. Implementations are thread-safe. */
 public interface Dialect {
-
-    ConnectionErrors errors();
 
     /**
      * Returns whether a statement would be committed by itself, because in an open transaction a lock would stay invisible to others. First
@@ -36,8 +32,8 @@ public interface Dialect {
     }
 
     /** The number of the session on the server, without a request. Empty if it is unknown. */
-    default OptionalLong session(Connection connection) {
-        return OptionalLong.empty();
+    default Optional<Long> session(Connection connection) {
+        return Optional.empty();
     }
 
     /** Reads the statements on the lock table that other sessions of this user are running. */

@@ -17,4 +17,7 @@ public interface DialectSource {
 
     /** They change when the product becomes known. */
     ConnectionErrors errors();
+
+    /** The largest number of requests in a shared statement. Before the first connection it suits each product. */
+    int mostSharedRequests();
 }

@@ -11,7 +11,6 @@ import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -69,6 +68,11 @@ public final class OperationExecutor implements AutoCloseable {
 
     public BackendThreads threads() {
         return threads;
+    }
+
+    /** The number of operations that may run at a time. */
+    public int concurrency() {
+        return pool.concurrency();
     }
 
     public BackgroundTasks background() {
@@ -153,12 +157,7 @@ public final class OperationExecutor implements AutoCloseable {
 
     /** Looks for a new primary as after an abandoned statement, although this one still waits for its answer. */
     public void reportOverdue(long sentNanos) {
-        if (abandoned.stalled() == 0) {
-            abandoned.add(
-                    new AbandonedStatements.Statement(
-                            OptionalLong.empty(), sentNanos, threads.clock().nanoTime()),
-                    () -> {});
-        }
+        abandoned.addOverdue(sentNanos);
     }
 
     /** Validates each connection before its next use, because a connection to the same server has broken. */
@@ -169,7 +168,7 @@ public final class OperationExecutor implements AutoCloseable {
     /** Closes the threads of the backend, after a short wait for the background tasks. */
     @Override
     public void close() {
-        background.awaitAccepted();
+        background.finish();
         threads.close();
     }
 
@@ -266,7 +265,7 @@ public final class OperationExecutor implements AutoCloseable {
                         .orElseGet(() -> errors().noConnection(cause));
     }
 
-    public ConnectionErrors errors() {
+    private ConnectionErrors errors() {
         return dialects.errors();
     }
 }

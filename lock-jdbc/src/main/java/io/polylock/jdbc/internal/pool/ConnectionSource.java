@@ -5,6 +5,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.internal.support.Futures;
 import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.hosts.Hosts;
@@ -13,7 +14,6 @@ import io.polylock.jdbc.internal.hosts.SingleWriter;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,19 +52,19 @@ public record ConnectionSource(
 
     private static final long IDLE_MILLIS = 60_000;
 
-    /** Prepares a new session of the backend's own pool, and returns its connection or a wrapper. */
-    public interface SessionSetup {
-        Connection apply(Connection opened) throws SQLException;
-    }
-
     /**
      * The settings of the backend's own pool.
      *
      * @param config has the size and an isolation level. Without a level HikariCP reads it once, from its first connection, and if that
      *     answer is late, no connection ever works
      * @param hosts a data source without a pool for each host, in the order of the URL
+     * @param setup prepares a new session, and returns its connection or a wrapper
      */
-    public record Plan(HikariConfig config, Map<String, DataSource> hosts, Node.Reader nodes, SessionSetup setup) {}
+    public record Plan(
+            HikariConfig config,
+            Map<String, DataSource> hosts,
+            Node.Reader nodes,
+            SqlFunction<Connection, Connection> setup) {}
 
     /**
      * The data source of an application, which stays open when the backend is closed.

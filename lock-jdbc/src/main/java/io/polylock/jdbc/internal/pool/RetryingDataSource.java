@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.pool;
 
 import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.spi.LockClock;
@@ -26,12 +27,13 @@ public final class RetryingDataSource implements DataSource {
 
     private final SqlSupplier<Connection> target;
     private final LockClock clock;
-    private final ConnectionSource.SessionSetup setup;
+    private final SqlFunction<Connection, Connection> setup;
     private volatile BooleanSupplier connectionNeeded = () -> false;
     private volatile Optional<SQLException> failure = Optional.empty();
     private volatile boolean closesAtOnce = true;
 
-    public RetryingDataSource(SqlSupplier<Connection> target, ConnectionSource.SessionSetup setup, LockClock clock) {
+    public RetryingDataSource(
+            SqlSupplier<Connection> target, SqlFunction<Connection, Connection> setup, LockClock clock) {
         this.clock = clock;
         this.target = target;
         this.setup = setup;

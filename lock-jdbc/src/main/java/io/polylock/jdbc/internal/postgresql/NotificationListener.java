@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.postgresql;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Backoff;
+import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
@@ -47,18 +48,13 @@ final class NotificationListener implements AutoCloseable {
 
         /** The connection was replaced. Notifications for the old waiter id are lost. */
         void reconnected(String waiterId);
-
-        /** The application closed the data source, so there will be no connection any more. */
-        void dataSourceClosed();
-
-        /** Whether there are subscriptions. */
-        boolean isNeeded();
     }
 
     private final ConnectionSource source;
     private final LockClock.Pause pause;
     private final String clientId;
     private final PostgresErrors errors;
+    private final SignalSubscriptions subscriptions;
     private final Handler handler;
 
     /** Set while a proxy is known to be between, so that a subscription does not wait for another attempt to connect. */
@@ -78,7 +74,13 @@ final class NotificationListener implements AutoCloseable {
 
     private volatile boolean closed;
 
-    NotificationListener(ConnectionSource source, String clientId, PostgresErrors errors, Handler handler) {
+    NotificationListener(
+            ConnectionSource source,
+            String clientId,
+            PostgresErrors errors,
+            SignalSubscriptions subscriptions,
+            Handler handler) {
+        this.subscriptions = subscriptions;
         this.source = source;
         this.pause = source.threads().clock().newPause();
         this.clientId = clientId;
@@ -167,7 +169,7 @@ final class NotificationListener implements AutoCloseable {
             } catch (SQLException | RuntimeException e) {
                 reconnecting |= disconnected(e);
                 if (source.pool().isClosed()) {
-                    handler.dataSourceClosed();
+                    subscriptions.gap(lock -> true); // wakes the waiting calls, whose next request is refused
                 }
                 if (stable.hasPassed()) {
                     backoff.reset();
@@ -179,7 +181,7 @@ final class NotificationListener implements AutoCloseable {
 
     /** Whether this thread continues. Synchronized with {@link #start}, so that a new subscription finds this thread or starts another. */
     private synchronized boolean continues() {
-        if (!closed && handler.isNeeded()) {
+        if (!closed && !subscriptions.locks().isEmpty()) {
             return true;
         }
         isRunning = false;
@@ -229,7 +231,7 @@ final class NotificationListener implements AutoCloseable {
         while (!closed) {
             PGNotification[] notifications = driver.getNotifications(IDLE_MILLIS);
             if (notifications == null || notifications.length == 0) {
-                if (!handler.isNeeded()) {
+                if (subscriptions.locks().isEmpty()) {
                     return;
                 }
                 if (PostgresSession.isOnReadOnlyServer(borrowed.connection())) { // fails if the server is gone

@@ -24,6 +24,7 @@ public final class PostgresDatabase {
         var signals = new PostgresReleaseSignals(connections, table, executor, errors);
         return new DatabaseParts(
                 new PostgresDialect(errors, table),
+                errors.general(),
                 new LeaseOperations(table, errors.general(), signals::ownWaiterId),
                 new ReadOperations(table, errors.general(), signals::notifyEach),
                 ReadLeases.MAX_READERS,

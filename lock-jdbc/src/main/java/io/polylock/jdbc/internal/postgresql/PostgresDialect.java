@@ -3,8 +3,8 @@ package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.driver.SqlAction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.TimedConnection;
@@ -28,7 +28,7 @@ import java.util.Set;
  * after a serialization failure or a deadlock, with the role of the login after a missing right, and as {@code READ WRITE} in a read-only
  * session. If the server itself is read-only, the connection is closed instead.
  */
-record PostgresDialect(PostgresErrors postgresErrors, PostgresTable table) implements Dialect {
+record PostgresDialect(PostgresErrors errors, PostgresTable table) implements Dialect {
 
     /** Needs no right, because each role sees its own sessions. */
     private static final String RUNNING =
@@ -36,11 +36,6 @@ record PostgresDialect(PostgresErrors postgresErrors, PostgresTable table) imple
             SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
             FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND datname = pg_catalog.current_database()
             """;
-
-    @Override
-    public ConnectionErrors errors() {
-        return postgresErrors.general();
-    }
 
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {
@@ -61,11 +56,11 @@ record PostgresDialect(PostgresErrors postgresErrors, PostgresTable table) imple
     /** Only their ages tell whose they are, because a proxy hides the process id. */
     @Override
     public List<RunningStatement> runningStatements(Connection connection) throws SQLException {
-        return PlainSql.query(connection, RUNNING, row -> {
-                    Duration age = Duration.of((long) row.getDouble(3), ChronoUnit.MICROS);
-                    return new RunningStatement(row.getLong(1), String.valueOf(row.getString(2)), age, age);
-                })
-                .stream()
+        RowMapper<RunningStatement> reader = row -> {
+            Duration age = Duration.of((long) row.getDouble(3), ChronoUnit.MICROS);
+            return new RunningStatement(row.getLong(1), String.valueOf(row.getString(2)), age, age);
+        };
+        return PlainSql.query(connection, RUNNING, reader).stream()
                 .filter(running -> running.text().contains(table.name().quoted())
                         || running.text().equals(PostgresSession.COMMIT))
                 .toList();
@@ -99,7 +94,7 @@ record PostgresDialect(PostgresErrors postgresErrors, PostgresTable table) imple
     /** A refusal may have its cause in the table or in the rights of the user, so they are read again. */
     @Override
     public LockBackendException statementFailed(Throwable failure) {
-        LockBackendException converted = postgresErrors.statementFailed(failure);
+        LockBackendException converted = errors.statementFailed(failure);
         if (converted.outcome() == Outcome.REFUSED) {
             table.forget();
         }

@@ -17,8 +17,10 @@ import org.postgresql.util.PSQLState;
 /**
  * Converts errors of PostgreSQL, its driver and pools into exceptions that say in one sentence what happened, and whether the request
  * was applied. Each operation is one statement in its own transaction, so an error that leaves the connection open has rolled it back.
+ *
+ * @param general the errors that are the same on all databases
  */
-public final class PostgresErrors {
+public record PostgresErrors(LockTable table, ConnectionErrors general) {
 
     private static final String ROW_LOCKED = "55P03";
     private static final String PERMISSION_DENIED = "42501";
@@ -34,24 +36,13 @@ public final class PostgresErrors {
      */
     private static final List<String> CONNECTION_CLOSED = List.of("08", "57P", "25P03", "25P04", "58", "XX");
 
-    private final LockTable table;
-
-    private final ConnectionErrors general;
-
     /**
      * Creates the errors of one server.
      *
      * @param server its description in messages
      */
     PostgresErrors(LockTable table, String server) {
-        this.table = table;
-
-        this.general = new ConnectionErrors(server, table.toString(), PostgresErrors::loginRefusal);
-    }
-
-    /** The errors that are the same on all databases. */
-    ConnectionErrors general() {
-        return general;
+        this(table, new ConnectionErrors(server, table.toString(), PostgresErrors::loginRefusal));
     }
 
     /** What the server or a proxy said about a login that another attempt would not change. Empty for other failures. */

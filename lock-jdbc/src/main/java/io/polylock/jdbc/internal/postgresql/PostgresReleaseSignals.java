@@ -96,7 +96,8 @@ final class PostgresReleaseSignals implements TableSignals {
         this.executor = executor;
         this.background = executor.background();
         String clientId = OwnerToken.random().value().substring(0, CLIENT_ID_LENGTH);
-        this.listener = new NotificationListener(connectionSource, clientId, errors, new NotificationHandler());
+        this.listener =
+                new NotificationListener(connectionSource, clientId, errors, subscriptions, new NotificationHandler());
     }
 
     @Override
@@ -128,6 +129,7 @@ final class PostgresReleaseSignals implements TableSignals {
         return contendedReleases.get(lock);
     }
 
+    /** Notifies the next waiting client, unless the lock was acquired meanwhile. */
     @Override
     public boolean passOn(LockName lock, Duration answerWithin) {
         return send(new Notification(LockSql.NOTIFY_NEXT, lock), Deadline.in(answerWithin));
@@ -138,14 +140,9 @@ final class PostgresReleaseSignals implements TableSignals {
         return listener.waiterId().orElse("");
     }
 
-    /** To be read before a request for a lock is sent. Empty if this client does not wait for the lock. */
-    private Optional<SignalMark> position(LockName lock) {
-        return subscriptions.mark(lock.value());
-    }
-
     @Override
     public Consumer<Acquisition> acquiring(LockRequest request) {
-        Optional<SignalMark> before = position(request.name());
+        Optional<SignalMark> before = subscriptions.mark(request.name().value());
         return answer -> before.ifPresent(mark -> answered(request, mark, answer));
     }
 
@@ -207,11 +204,6 @@ final class PostgresReleaseSignals implements TableSignals {
         listener.close();
     }
 
-    /** Notifies the next waiting client, unless the lock was acquired meanwhile. */
-    private void notifyNext(LockName lock) {
-        passOn(lock, BACKGROUND_TIME_LIMIT);
-    }
-
     /** Returns whether it has notified a client. */
     private boolean send(Notification notification, Deadline end) {
         return executor.run(
@@ -251,7 +243,7 @@ final class PostgresReleaseSignals implements TableSignals {
     private void unsubscribe(Subscriber subscriber) {
         Remaining remaining = subscriptions.remove(subscriber);
         notified.remove(subscriber.lock());
-        unregistered.removeIf(lock -> position(lock).isEmpty());
+        unregistered.removeIf(lock -> subscriptions.mark(lock.value()).isEmpty());
         Optional<String> waiterId = listener.waiterId();
         if (remaining == Remaining.OTHERS || waiterId.isEmpty()) {
             return;
@@ -260,7 +252,7 @@ final class PostgresReleaseSignals implements TableSignals {
         background.start(() -> {
             unregister(lock, waiterId.get());
             if (remaining == Remaining.PENDING_SIGNAL) {
-                notifyNext(lock);
+                passOn(lock, BACKGROUND_TIME_LIMIT);
             }
         });
     }
@@ -272,7 +264,7 @@ final class PostgresReleaseSignals implements TableSignals {
         } catch (LockBackendException e) {
             SafeLog.log(Level.DEBUG, "this client is still registered as waiting for a lock", e);
         }
-        if (position(lock).isPresent()) {
+        if (subscriptions.mark(lock.value()).isPresent()) {
             registerAgain(lock, waiterId);
         }
     }
@@ -298,7 +290,7 @@ final class PostgresReleaseSignals implements TableSignals {
                 background.start(() -> {
                     LockName name = new LockName(lock);
                     listener.waiterId().ifPresent(waiterId -> unregister(name, waiterId));
-                    notifyNext(name);
+                    passOn(name, BACKGROUND_TIME_LIMIT);
                 });
             }
         }
@@ -311,17 +303,6 @@ final class PostgresReleaseSignals implements TableSignals {
                 subscriptions.locks().forEach(lock -> registerAgain(new LockName(lock), waiterId));
                 subscriptions.gap(lock -> true);
             });
-        }
-
-        /** Wakes the waiting calls, because their next request is refused. */
-        @Override
-        public void dataSourceClosed() {
-            subscriptions.gap(lock -> true);
-        }
-
-        @Override
-        public boolean isNeeded() {
-            return !subscriptions.locks().isEmpty();
         }
     }
 }

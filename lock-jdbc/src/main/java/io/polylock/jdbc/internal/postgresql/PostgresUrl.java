@@ -75,22 +75,12 @@ public final class PostgresUrl implements DatabaseUrl {
             source.setPortNumbers(new int[] {Integer.parseInt(host.substring(port + 1))});
             source.setTargetServerType("any"); // the backend must see the standbys too
         }
-        if (!has(PGProperty.CONNECT_TIMEOUT)) {
-            // a host that is off must leave a part of the 2 s of a request to the next one
-            source.setConnectTimeout(hosts().size() > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
-        }
-        if (!has(PGProperty.LOGIN_TIMEOUT)) {
-            source.setLoginTimeout(Math.max(DEFAULT_CONNECT_SECONDS, seconds(PGProperty.CONNECT_TIMEOUT)));
-        }
-        if (!has(PGProperty.CANCEL_SIGNAL_TIMEOUT)) {
-            source.setCancelSignalTimeout(DEFAULT_CONNECT_SECONDS);
-        }
-        if (!has(PGProperty.APPLICATION_NAME)) {
-            source.setApplicationName("polylock");
-        }
-        if (!has(PGProperty.TCP_KEEP_ALIVE)) {
-            source.setTcpKeepAlive(true);
-        }
+        // a host that is off must leave a part of the 2 s of a request to the next one
+        setDefault(source, PGProperty.CONNECT_TIMEOUT, hosts().size() > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
+        setDefault(source, PGProperty.LOGIN_TIMEOUT, Math.max(DEFAULT_CONNECT_SECONDS, connectSeconds()));
+        setDefault(source, PGProperty.CANCEL_SIGNAL_TIMEOUT, DEFAULT_CONNECT_SECONDS);
+        setDefault(source, PGProperty.APPLICATION_NAME, "polylock");
+        setDefault(source, PGProperty.TCP_KEEP_ALIVE, "true");
         return withOptionsOfPlugins(source);
     }
 
@@ -129,16 +119,18 @@ public final class PostgresUrl implements DatabaseUrl {
                 .toList();
     }
 
-    /** A timeout in the URL, or 0 if the URL has none. The value 0 in the URL means no limit and counts as the maximum. */
-    private int seconds(PGProperty timeout) {
-        return Optional.ofNullable(url.options().get(timeout.getName()))
+    /** The timeout in the URL, or 0 if the URL has none. The value 0 in the URL means no limit and counts as the maximum. */
+    private int connectSeconds() {
+        return Optional.ofNullable(url.options().get(PGProperty.CONNECT_TIMEOUT.getName()))
                 .filter(value -> value.matches("[0-9]{1,9}"))
                 .map(Integer::valueOf)
                 .map(seconds -> seconds == 0 ? MAXIMUM_CONNECT_SECONDS : Math.min(seconds, MAXIMUM_CONNECT_SECONDS))
                 .orElse(0);
     }
 
-    private boolean has(PGProperty option) {
-        return url.options().containsKey(option.getName());
+    private void setDefault(PGSimpleDataSource source, PGProperty option, Object value) {
+        if (!url.options().containsKey(option.getName())) {
+            source.setProperty(option, value.toString());
+        }
     }
 }

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Acquires, renews and releases readers. One reader takes the same statement as many. Thread-safe.
@@ -32,7 +31,7 @@ record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<Loc
         implements LeaseStatements.OfReaders {
 
     /** The TTL that removes a reader. */
-    private static final Function<LockRequest, Long> NO_TTL = reader -> 0L;
+    private static final long NO_TTL = 0;
 
     @Override
     public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {
@@ -64,7 +63,7 @@ record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<Loc
     @Override
     public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
-                .row(Parameters.toChange(List.of(request), NO_TTL), RowReader::releaseResult)
+                .row(Parameters.toChange(List.of(request), reader -> NO_TTL), RowReader::releaseResult)
                 .orElse(ReleaseResult.ABSENT);
     }
 
@@ -74,7 +73,9 @@ record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<Loc
             throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
                 .waitingBriefly()
-                .bySubject(Parameters.toChange(requests, NO_TTL), row -> Decision.of(RowReader.releaseResult(row)));
+                .bySubject(
+                        Parameters.toChange(requests, reader -> NO_TTL),
+                        row -> Decision.of(RowReader.releaseResult(row)));
     }
 
     @Override

@@ -54,12 +54,8 @@ final class BusyRows {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Set<String> entered = new HashSet<>();
-        for (String name : names) {
-            if (tryEnter(name)) {
-                entered.add(name);
-            }
-        }
+        Set<String> entered = new HashSet<>(names);
+        entered.removeIf(name -> !tryEnter(name));
         return entered;
     }
 

@@ -2,43 +2,54 @@
 package io.polylock.jdbc.internal.queue;
 
 import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.queue.RowTurns.SingleStatement;
+import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.spi.support.RequestQueue;
-import java.util.function.IntSupplier;
+import java.sql.SQLException;
 
-/**
- * Creates the queues of a backend, and holds what they share. Thread-safe.
- *
- * @param connections the number of operations that may run at a time
- * @param mostShared the largest number of requests in one statement
- */
-public record Queues(
-        OperationExecutor executor, int connections, RequestQueue.Pool pool, RowMarks marks, IntSupplier mostShared) {
+/** Creates the queues of a backend, and holds what they share. Thread-safe. */
+public record Queues(OperationExecutor executor, DialectSource dialects, RequestQueue.Pool pool, RowMarks marks) {
 
-    public static Queues of(
-            OperationExecutor executor, int connections, DialectSource dialects, IntSupplier mostShared) {
+    public static Queues of(OperationExecutor executor, DialectSource dialects) {
         var pool = new RequestQueue.Pool(
-                executor.threads(), connections, () -> executor.errors().server(), executor::noPermitInTime);
-        return new Queues(executor, connections, pool, new RowMarks(dialects), mostShared);
+                executor.threads(),
+                executor.concurrency(),
+                () -> dialects.errors().server(),
+                executor::noPermitInTime);
+        return new Queues(executor, dialects, pool, new RowMarks());
     }
 
-    public <R> StatementQueue<R> acquires(StatementQueue.SharedStatement<R> statement) {
-        return new StatementQueue<>(this, AcquireLimiter.unreserved(connections), unreservedTurns(), statement);
+    public <R> StatementQueue<R> acquires(SingleStatement<R> alone, SharedStatement<R> shared) {
+        return new StatementQueue<>(this, unreserved(), unreservedTurns(alone), shared);
     }
 
-    public <R> StatementQueue<R> releases(StatementQueue.SharedStatement<R> statement) {
-        return new StatementQueue<>(
-                this, connections, new RowTurns<>(this, connections, executor::runRelease), statement);
+    public <R> StatementQueue<R> releases(SingleStatement<R> alone, SharedStatement<R> shared) {
+        RowTurns<R> turns = new RowTurns<>(this, executor.concurrency(), executor::runRelease, alone);
+        return new StatementQueue<>(this, executor.concurrency(), turns, shared);
     }
 
     /** Turns for requests that leave some connections to renewals and releases. */
-    public <R> RowTurns<R> unreservedTurns() {
-        return new RowTurns<>(this, AcquireLimiter.unreserved(connections), executor::runOnUnreservedConnection);
+    public <R> RowTurns<R> unreservedTurns(SingleStatement<R> statement) {
+        return new RowTurns<>(this, unreserved(), executor::runOnUnreservedConnection, statement);
     }
 
     /** Turns for renewals, which wait for no other kind of request. */
-    public <R> RowTurns<R> renewalTurns() {
-        return new RowTurns<>(this, connections, executor::run);
+    public <R> RowTurns<R> renewalTurns(SingleStatement<R> statement) {
+        return new RowTurns<>(this, executor.concurrency(), executor::run, statement);
+    }
+
+    ConnectionErrors errors() {
+        return dialects.errors();
+    }
+
+    boolean hasWaitedForRow(SQLException failure) {
+        return dialects.known().orElseThrow().hasWaitedForRow(failure);
+    }
+
+    private int unreserved() {
+        return AcquireLimiter.unreserved(executor.concurrency());
     }
 }

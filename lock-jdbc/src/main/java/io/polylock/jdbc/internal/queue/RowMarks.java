@@ -2,11 +2,7 @@
 package io.polylock.jdbc.internal.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.jdbc.internal.operation.DialectSource;
-import io.polylock.jdbc.internal.operation.Operation;
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,35 +30,6 @@ final class RowMarks {
 
     @GuardedBy("this")
     private final Map<Integer, Mark> marks = new HashMap<>();
-
-    private final DialectSource dialects;
-
-    RowMarks(DialectSource dialects) {
-        this.dialects = dialects;
-    }
-
-    /** Adds to an operation that it records what it finds out about its row. */
-    <T> Operation<T> marking(String name, Operation<T> operation) {
-        return connection -> {
-            try {
-                T result = operation.run(connection);
-                // A refusal may come from a snapshot, and then shows nothing about a lock on the row.
-                if (!(result instanceof Acquisition.Contended && isLocked(name))) {
-                    mark(name, State.ORDINARY);
-                }
-                return result;
-            } catch (SQLException e) {
-                if (hasWaitedForRow(e)) {
-                    mark(name, State.LOCKED);
-                }
-                throw e;
-            }
-        };
-    }
-
-    boolean hasWaitedForRow(SQLException failure) {
-        return dialects.known().orElseThrow().hasWaitedForRow(failure);
-    }
 
     boolean isOrdinary(String name) {
         return state(name) == State.ORDINARY;

@@ -2,14 +2,16 @@
 package io.polylock.jdbc.internal.queue;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.Operation;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -34,8 +36,13 @@ public final class RowTurns<R> {
         <T> T run(Deadline deadline, Operation<T> operation);
     }
 
-    /** A request, and the operation that runs it alone. */
-    record Call<R>(LockRequest request, Deadline deadline, Operation<R> alone) {
+    /** The statement for one request. */
+    public interface SingleStatement<R> {
+        R run(TimedConnection connection, LockRequest request) throws SQLException;
+    }
+
+    /** A request, and the end of its time limit. */
+    record Call(LockRequest request, Deadline deadline) {
 
         String name() {
             return request.name().value();
@@ -48,43 +55,40 @@ public final class RowTurns<R> {
     }
 
     /** Requests that have no thread of their own. Each fills a batch. */
-    private final RequestQueue<Call<R>, R> repetitions;
+    private final RequestQueue<Call, R> repetitions;
 
     /** Requests for locked rows take turns on one connection. */
-    private final RequestQueue<Call<R>, R> forLockedRows;
+    private final RequestQueue<Call, R> forLockedRows;
 
     private final Queues queues;
+    private final BackendThreads threads;
 
     private final Runner runner;
+    private final SingleStatement<R> statement;
     private final BusyRows rows;
 
-    RowTurns(Queues queues, int connections, Runner runner) {
+    RowTurns(Queues queues, int connections, Runner runner, SingleStatement<R> statement) {
         this.queues = queues;
+        this.threads = queues.executor().threads();
 
         this.runner = runner;
+        this.statement = statement;
         this.rows = new BusyRows(connections, queues.marks());
         this.repetitions = oneByOne(queues.pool(), connections, this::repeat);
-        this.forLockedRows = oneByOne(queues.pool().withFailure(() -> errors().rowLocked()), 1, this::repeatInTime);
+        this.forLockedRows =
+                oneByOne(queues.pool().withFailure(() -> queues.errors().rowLocked()), 1, this::repeatInTime);
     }
 
-    private RequestQueue<Call<R>, R> oneByOne(
-            RequestQueue.Pool pool, int most, Consumer<BatchedRequest<Call<R>, R>> send) {
+    private RequestQueue<Call, R> oneByOne(RequestQueue.Pool pool, int most, Consumer<BatchedRequest<Call, R>> send) {
         return new RequestQueue<>(pool, most, alone -> RequestQueue.MOST_BYTES, batch -> batch.forEach(send));
     }
 
-    /** Runs an operation on the row of a request. */
-    public R run(LockRequest request, Deadline deadline, Operation<R> operation) {
-        Call<R> call = call(request, deadline, operation);
+    public R run(LockRequest request, Deadline deadline) {
         Optional<R> result = Optional.empty();
         while (result.isEmpty()) {
-            result = runOrWait(call);
+            result = runOrWait(new Call(request, deadline));
         }
         return result.get();
-    }
-
-    Call<R> call(LockRequest request, Deadline deadline, Operation<R> alone) {
-        return new Call<>(
-                request, deadline, queues.marks().marking(request.name().value(), alone));
     }
 
     BusyRows rows() {
@@ -101,14 +105,14 @@ public final class RowTurns<R> {
     }
 
     /** Runs a request if its row has room. Otherwise waits until a statement leaves the row, and returns empty. */
-    Optional<R> runOrWait(Call<R> call) {
+    Optional<R> runOrWait(Call call) {
         Optional<CompletableFuture<Boolean>> turn = rows.enterAlone(call.name());
         turn.ifPresent(next -> await(call, next));
         return turn.isPresent() ? Optional.empty() : Optional.of(runEntered(call));
     }
 
     /** As {@link #runOrWait}, but never blocks. */
-    CompletableFuture<Optional<R>> submitOrWait(Call<R> call) {
+    CompletableFuture<Optional<R>> submitOrWait(Call call) {
         Optional<CompletableFuture<Boolean>> turn = rows.enterAlone(call.name());
         if (turn.isPresent()) {
             return untilLastStart(call, turn.get().thenApply(isFree -> Optional.empty()));
@@ -120,77 +124,84 @@ public final class RowTurns<R> {
     }
 
     /** Runs a request that has entered its row. */
-    R runEntered(Call<R> call) {
+    R runEntered(Call call) {
         try {
             return isLocked(call)
                     ? forLockedRows.call(call, call.deadline())
-                    : runner.run(call.deadline(), call.alone());
+                    : runner.run(call.deadline(), connection -> runMarking(connection, call));
         } finally {
             leave(call.name());
+        }
+    }
+
+    /** Records what the statement finds out about its row. */
+    private R runMarking(TimedConnection connection, Call call) throws SQLException {
+        try {
+            R result = statement.run(connection, call.request());
+            // A refusal may come from a snapshot, and then shows nothing about a lock on the row.
+            if (!(result instanceof Acquisition.Contended && isLocked(call))) {
+                queues.marks().mark(call.name(), RowMarks.State.ORDINARY);
+            }
+            return result;
+        } catch (SQLException e) {
+            if (queues.hasWaitedForRow(e)) {
+                queues.marks().mark(call.name(), RowMarks.State.LOCKED);
+            }
+            throw e;
         }
     }
 
     /** The timer resumes the waiting requests, because this thread may belong to the application. */
     private void leave(String name) {
         rows.leave(name).ifPresent(turn -> {
-            if (threads()
-                    .atDeadline(threads().deadlineIn(Duration.ZERO), () -> turn.complete(true))
+            if (threads.atDeadline(Deadline.in(Duration.ZERO), () -> turn.complete(true))
                     .isEmpty()) {
                 turn.complete(true);
             }
         });
     }
 
-    private void await(Call<R> call, CompletableFuture<Boolean> turn) {
+    private void await(Call call, CompletableFuture<Boolean> turn) {
         try {
             turn.get(call.lastStart().remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
-            throw errors().interrupted(e);
+            throw queues.errors().interrupted(e);
         } catch (TimeoutException | ExecutionException e) {
             throw noTurn(call);
         }
     }
 
     /** Fails the future of one request if its turn does not come in time. */
-    private <T> CompletableFuture<T> untilLastStart(Call<R> call, CompletableFuture<T> turn) {
-        return threads()
-                .atDeadline(call.lastStart(), () -> turn.completeExceptionally(noTurn(call)))
+    private <T> CompletableFuture<T> untilLastStart(Call call, CompletableFuture<T> turn) {
+        return threads.atDeadline(call.lastStart(), () -> turn.completeExceptionally(noTurn(call)))
                 .map(timeout -> turn.whenComplete((result, thrown) -> timeout.cancel()))
                 .orElseGet(() -> CompletableFuture.failedFuture(noTurn(call)));
     }
 
-    private LockBackendException noTurn(Call<R> call) {
-        return isLocked(call) ? errors().rowLocked() : queues.executor().noPermitInTime();
+    private LockBackendException noTurn(Call call) {
+        return isLocked(call) ? queues.errors().rowLocked() : queues.executor().noPermitInTime();
     }
 
-    private boolean isLocked(Call<R> call) {
+    private boolean isLocked(Call call) {
         return queues.marks().isLocked(call.name());
     }
 
-    private BackendThreads threads() {
-        return queues.executor().threads();
-    }
-
     /** A statement that starts too late would lose its connection. */
-    private void repeatInTime(BatchedRequest<Call<R>, R> request) {
+    private void repeatInTime(BatchedRequest<Call, R> request) {
         if (request.content().lastStart().hasPassed()) {
-            request.failed(errors().rowLocked());
+            request.failed(queues.errors().rowLocked());
         } else {
             repeat(request);
         }
     }
 
-    private void repeat(BatchedRequest<Call<R>, R> request) {
+    private void repeat(BatchedRequest<Call, R> request) {
         Operation<Optional<R>> ifClaimed = connection ->
-                request.claim() ? Optional.of(request.content().alone().run(connection)) : Optional.empty();
+                request.claim() ? Optional.of(runMarking(connection, request.content())) : Optional.empty();
         try {
             runner.run(request.deadline(), ifClaimed).ifPresent(request::answered);
         } catch (LockBackendException e) {
             request.failed(e);
         }
-    }
-
-    private ConnectionErrors errors() {
-        return queues.executor().errors();
     }
 }

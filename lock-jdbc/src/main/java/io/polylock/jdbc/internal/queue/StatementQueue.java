@@ -8,8 +8,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
 import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
-import io.polylock.jdbc.internal.operation.Operation;
-import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.queue.RowTurns.Call;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -23,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /**
@@ -50,24 +47,23 @@ public final class StatementQueue<R> {
     private final RequestQueue<LockRequest, Decision<R>> queue;
     private final RowTurns<R> turns;
     private final RowMarks marks;
-    private final OperationExecutor executor;
-    private final IntSupplier mostRequests;
+    private final Queues queues;
     private final SharedStatement<R> statement;
 
     StatementQueue(Queues queues, int connections, RowTurns<R> turns, SharedStatement<R> statement) {
-        this.executor = queues.executor();
+        this.queues = queues;
         this.marks = queues.marks();
         this.turns = turns;
         this.statement = statement;
-        this.mostRequests = queues.mostShared();
+
         this.queue = new RequestQueue<>(queues.pool(), connections, this::bytes, batch -> batch.stream()
                 .collect(Collectors.groupingBy(request -> request.content().mode()))
                 .values()
                 .forEach(this::runBatch));
     }
 
-    public R run(LockRequest request, Operation<R> alone) {
-        Call<R> call = turns.call(request, Deadline.in(request.answerWithin()), alone);
+    public R run(LockRequest request) {
+        Call call = new Call(request, Deadline.in(request.answerWithin()));
         Decision<R> decision = marks.isOrdinary(call.name())
                 ? queue.call(request, call.deadline(), first -> runIfRowIsFree(call, first))
                 : new Decision.Undecided<>();
@@ -89,27 +85,27 @@ public final class StatementQueue<R> {
         }
     }
 
-    private void runIfRowIsFree(Call<R> call, BatchedRequest<LockRequest, Decision<R>> request) {
+    private void runIfRowIsFree(Call call, BatchedRequest<LockRequest, Decision<R>> request) {
         if (turns.rows().tryEnter(call.name())) {
             request.answered(Decision.of(turns.runEntered(call)));
         }
     }
 
     /** As {@link #run}, but never blocks. */
-    public CompletableFuture<R> submit(LockRequest request, Operation<R> alone) {
-        if (executor.threads().isClosed()) {
-            return CompletableFuture.failedFuture(executor.errors().backendClosed());
+    public CompletableFuture<R> submit(LockRequest request) {
+        if (queues.executor().threads().isClosed()) {
+            return CompletableFuture.failedFuture(queues.errors().backendClosed());
         }
-        return submit(turns.call(request, Deadline.in(request.answerWithin()), alone), new Decision.Undecided<>());
+        return submit(new Call(request, Deadline.in(request.answerWithin())), new Decision.Undecided<>());
     }
 
-    private CompletableFuture<R> submit(Call<R> call, Decision<R> earlier) {
+    private CompletableFuture<R> submit(Call call, Decision<R> earlier) {
         return mayShare(call, earlier)
                 ? queue.submit(call.request(), call.deadline()).thenCompose(decision -> submitAfter(call, decision))
                 : submitAfter(call, earlier);
     }
 
-    private CompletableFuture<R> submitAfter(Call<R> call, Decision<R> decision) {
+    private CompletableFuture<R> submitAfter(Call call, Decision<R> decision) {
         if (decision instanceof Decision.Answer<R> answer) {
             return CompletableFuture.completedFuture(answer.result());
         }
@@ -123,7 +119,7 @@ public final class StatementQueue<R> {
                         : submit(call, decision));
     }
 
-    private boolean mayShare(Call<R> call, Decision<R> earlier) {
+    private boolean mayShare(Call call, Decision<R> earlier) {
         return earlier instanceof Decision.Undecided && marks.isOrdinary(call.name());
     }
 
@@ -176,7 +172,7 @@ public final class StatementQueue<R> {
                     .forEach(this::suspect);
             return decisions;
         } catch (SQLException e) {
-            if (marks.hasWaitedForRow(e)) {
+            if (queues.hasWaitedForRow(e)) {
                 requests.forEach(this::suspect);
             }
             throw e;
@@ -199,7 +195,7 @@ public final class StatementQueue<R> {
                 && !doubt.isConclusive().test(result)) {
             throw new LockBackendException(
                     Outcome.UNKNOWN,
-                    executor.errors().server() + " gave no answer to a shared statement" + ConnectionErrors.IN_DOUBT);
+                    queues.errors().server() + " gave no answer to a shared statement" + ConnectionErrors.IN_DOUBT);
         }
         return result;
     }
@@ -220,6 +216,6 @@ public final class StatementQueue<R> {
         int bytes = FIXED_BYTES
                 + 2 * request.name().value().getBytes(UTF_8).length
                 + request.label().getBytes(UTF_8).length;
-        return Math.max(bytes, RequestQueue.MOST_BYTES / mostRequests.getAsInt() + 1);
+        return Math.max(bytes, RequestQueue.MOST_BYTES / queues.dialects().mostSharedRequests() + 1);
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 /** The statements of one database for {@link BatchRenewal}. They get requests of one mode, at least one. Implementations are thread-safe. */
 public interface BatchStatements {
 
-    /** @throws LockBackendException if all renewals have failed */
+    /** Throws {@link LockBackendException} if all renewals have failed. */
     List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline);
 
     List<RenewResult> probeAll(List<LockRequest> requests, Deadline deadline);

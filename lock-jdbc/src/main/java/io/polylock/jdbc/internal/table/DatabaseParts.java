@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
+import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.operation.Dialect;
-import io.polylock.spi.LockRequest;
 
 /**
  * The parts of a backend that differ between databases.
@@ -12,6 +12,7 @@ import io.polylock.spi.LockRequest;
  */
 public record DatabaseParts(
         Dialect dialect,
+        ConnectionErrors errors,
         LeaseStatements.OfWriters writers,
         LeaseStatements.OfReaders readers,
         int mostSharedRequests,
@@ -19,9 +20,4 @@ public record DatabaseParts(
         TableSignals signals,
         Holders holders,
         IdleRowCleanup.Step deletion,
-        Runnable tableCreation) {
-
-    public LeaseStatements leasesOf(LockRequest request) {
-        return request.isRead() ? readers : writers;
-    }
-}
+        Runnable tableCreation) {}

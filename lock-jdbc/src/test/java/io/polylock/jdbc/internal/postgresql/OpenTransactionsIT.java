@@ -10,6 +10,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
@@ -101,24 +102,19 @@ class OpenTransactionsIT {
     }
 
     private static NotificationListener listener(DataSource source) {
+        SignalSubscriptions subscriptions = new SignalSubscriptions();
+        subscriptions.add("watched", new NoOpSignalListener());
         return new NotificationListener(
                 ConnectionSource.ofApplication(source, List.of()),
                 "client",
                 new PostgresErrors(LockTable.of("polylock"), "the server"),
+                subscriptions,
                 new NotificationListener.Handler() {
                     @Override
                     public void notified(String payload) {}
 
                     @Override
                     public void reconnected(String waiterId) {}
-
-                    @Override
-                    public void dataSourceClosed() {}
-
-                    @Override
-                    public boolean isNeeded() {
-                        return true;
-                    }
                 });
     }
 

@@ -53,7 +53,12 @@ class OperationExecutorIT {
 
             @Override
             public ConnectionErrors errors() {
-                return dialect.errors();
+                return errors.general();
+            }
+
+            @Override
+            public int mostSharedRequests() {
+                return 1;
             }
         });
     }

@@ -6,7 +6,10 @@ import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.servers.PostgresServer;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -39,6 +42,23 @@ class RetentionIT {
                     contended(service.tryAcquire(fresh("held").withAnswerWithin(LONG)));
                     return idleRows.getAsLong() == 0;
                 });
+            }
+        }
+    }
+
+    @Test
+    void backendsWithOtherSettingsOnOneDataSourceCloseIndependently() {
+        try (PostgresServer server = PostgresServer.start();
+                HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl(server.url());
+            JdbcLockBackend original = JdbcLockBackend.of(pool);
+            try (JdbcLockBackend kept = original.withRetention(Duration.ofDays(1))) {
+                original.withPollInterval(Duration.ofSeconds(1)).close();
+                original.createTable();
+                original.close();
+
+                assertThat(kept.tryAcquire(fresh("job").withAnswerWithin(LONG)))
+                        .isInstanceOf(Acquisition.Granted.class);
             }
         }
     }

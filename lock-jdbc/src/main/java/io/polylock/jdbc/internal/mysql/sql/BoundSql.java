@@ -15,11 +15,11 @@ import java.util.Map;
 public record BoundSql(String text, List<?> values) {
 
     /** Names, owners and labels are sent as bytes, so that no character set of the connection changes them. */
-    public static byte[] bytes(String text) {
+    static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
     }
 
-    public static BoundSql of(NamedParameters statement, Map<String, ?> values) {
+    static BoundSql of(NamedParameters statement, Map<String, ?> values) {
         return new BoundSql(
                 statement.text(), statement.names().stream().map(values::get).toList());
     }

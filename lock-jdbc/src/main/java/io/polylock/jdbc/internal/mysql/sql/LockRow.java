@@ -108,16 +108,16 @@ public record LockRow(
         return GroupFormat.isGroup(owner);
     }
 
-    public boolean isHeldByReaders() {
+    private boolean isHeldByReaders() {
         return isHeld() && isGroup();
     }
 
-    public List<GroupFormat.Member> members() {
+    List<GroupFormat.Member> members() {
         return isHeldByReaders() ? GroupFormat.members(readers, now) : List.of();
     }
 
     /** Returns 0 if there is no member. */
-    public long endOfLastMember() {
+    long endOfLastMember() {
         return members().stream().mapToLong(GroupFormat.Member::end).max().orElse(0);
     }
 

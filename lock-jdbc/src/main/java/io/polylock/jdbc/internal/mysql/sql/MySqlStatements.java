@@ -295,7 +295,7 @@ public final class MySqlStatements {
         return Arrays.copyOf(name, name.length + 1);
     }
 
-    public static Map<String, Object> values(LockRequest request) {
+    static Map<String, Object> values(LockRequest request) {
         Map<String, Object> values = new HashMap<>();
         values.put("name", bytes(request.name().value()));
         values.put("owner", bytes(request.owner().value()));

@@ -30,10 +30,10 @@ public final class ReadStatements {
     public static final long ENDED = 1;
 
     /** True if the last grant was to a group. */
-    public static final String GROUP = "SUBSTRING(owner, 9, 8) = ' shared '";
+    static final String GROUP = "SUBSTRING(owner, 9, 8) = ' shared '";
 
     /** The time until which a group holds back readers. */
-    public static final String MARK = "CAST(SUBSTRING(owner, 17) AS SIGNED)";
+    static final String MARK = "CAST(SUBSTRING(owner, 17) AS SIGNED)";
 
     /** What an INSERT adds to its count for each row that it changes. It adds less for any other. */
     public static final int COUNT_OF_A_CHANGE = 2;
@@ -66,7 +66,7 @@ public final class ReadStatements {
     private final RowsInsert releaseAll;
 
     /** Creates the statements with a parser that replaces the placeholders of {@link MySqlStatements}. */
-    public ReadStatements(Function<String, NamedParameters> parser) {
+    ReadStatements(Function<String, NamedParameters> parser) {
         Function<String, NamedParameters> expanding = parser.compose(ReadStatements::expand);
         // VALUES(token) is the time, in few characters: the driver does not keep a statement of more than 4,096
         this.acquire = parser.apply(

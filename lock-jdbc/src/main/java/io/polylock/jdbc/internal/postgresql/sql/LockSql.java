@@ -191,7 +191,7 @@ public final class LockSql {
      * if the lock is free. A lease of the same owner has a locked row. {@code txid_current} fails on a standby, whose data may be outdated.
      * $IS_OWNER tells whether {@code requested.owner} holds the row {@code lock}.
      */
-    public static final String FIND_OWNERS_BY =
+    static final String FIND_OWNERS_BY =
             """
             SELECT (SELECT $IS_OWNER FROM $TABLE AS lock
                     WHERE lock.name = requested.name AND lock.expires_at > pg_catalog.clock_timestamp()) AS same_owner

@@ -21,15 +21,14 @@ public final class ReadSql {
     public static final int LONGEST_OWNER = 32 + GroupFormat.FULL_LENGTH;
 
     /** The start of the statement in microseconds. */
-    public static final String NOW =
-            "(pg_catalog.date_part('epoch', pg_catalog.statement_timestamp()) * 1000000)::bigint";
+    static final String NOW = "(pg_catalog.date_part('epoch', pg_catalog.statement_timestamp()) * 1000000)::bigint";
 
     /** True if the last grant was to a group. Patterns need a deterministic collation. */
     private static final String GROUP =
             "pg_catalog.left(lock.owner, 32) COLLATE pg_catalog.\"C\" ~ '^[0-9a-f]{8} shared [0-9]{16}$'";
 
     /** The time until which readers are held back. Null if the last grant was exclusive. */
-    public static final String MARK = "CASE WHEN " + GROUP + " THEN pg_catalog.substr(lock.owner, 17, 16)::bigint END";
+    static final String MARK = "CASE WHEN " + GROUP + " THEN pg_catalog.substr(lock.owner, 17, 16)::bigint END";
 
     /** The reader and the end of each member. */
     private static final String MEMBERS =

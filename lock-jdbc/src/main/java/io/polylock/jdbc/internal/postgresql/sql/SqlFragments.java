@@ -11,17 +11,17 @@ import io.polylock.spi.Fencing;
 public final class SqlFragments {
 
     /** True if the lock of a row is held. */
-    public static final String HELD = "owner IS NOT NULL AND expires_at > pg_catalog.clock_timestamp()";
+    static final String HELD = "owner IS NOT NULL AND expires_at > pg_catalog.clock_timestamp()";
 
     /** The smallest fencing token of a lease that begins now. */
-    public static final String NOW_AS_TOKEN =
+    static final String NOW_AS_TOKEN =
             "(pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000)::bigint";
 
     /**
      * Sets {@code lock_timeout}, raises {@code synchronous_commit} to at least {@code on}, and lets the warning of a cancelled wait for a standby
      * through, until the end of the statement. Always true.
      */
-    public static final String SETTINGS =
+    static final String SETTINGS =
             """
             pg_catalog.set_config('lock_timeout', :lockTimeout, true) IS NOT NULL
             AND (pg_catalog.current_setting('synchronous_commit') IN ('on', 'remote_apply')
@@ -34,7 +34,7 @@ public final class SqlFragments {
      * Sets {@code lock_timeout}, and lets the commit wait for neither disk nor standby, so that requests for the lock do not wait for
      * the row meanwhile. For changes of the waiting clients, which register again after a crash or a failover. Always true.
      */
-    public static final String WAITER_SETTINGS =
+    static final String WAITER_SETTINGS =
             """
             pg_catalog.set_config('lock_timeout', :lockTimeout, true) IS NOT NULL
             AND pg_catalog.set_config('synchronous_commit', 'off', true) IS NOT NULL
@@ -44,13 +44,13 @@ public final class SqlFragments {
     public static final String LEASE_KEY = "(owner || ' ' || name)";
 
     /** The TTL that a renewal of several leases requests for the lease in a row. Null if it is not one of them. */
-    public static final String REQUESTED_TTL = "((SELECT ttls FROM requested) ->> " + LEASE_KEY + ")::bigint";
+    static final String REQUESTED_TTL = "((SELECT ttls FROM requested) ->> " + LEASE_KEY + ")::bigint";
 
     /**
      * The waiting clients after the next one was moved to the end, where {@link #NOTIFY} finds it, and disconnected ones were removed.
      * The releasing client is the next one only if no other client waits.
      */
-    public static final String ROTATED_WAITERS =
+    static final String ROTATED_WAITERS =
             """
             (SELECT queue[2:] || queue[1]
              FROM (SELECT pg_catalog.array_agg(waiter ORDER BY waiter = :releaser, place) AS queue
@@ -61,28 +61,28 @@ public final class SqlFragments {
                     .formatted(advisoryLock("waiter"));
 
     /** The waiting clients without this one. Compares the client id only, because the process id changes with each connection. */
-    public static final String WITHOUT_WAITER =
+    static final String WITHOUT_WAITER =
             """
             array(SELECT each FROM pg_catalog.unnest(lock.waiters) AS each
                   WHERE pg_catalog.split_part(each, ' ', 2) <> pg_catalog.split_part(:waiter, ' ', 2))
             """;
 
     /** Notifies the last client in the queue, which {@link #ROTATED_WAITERS} put there. */
-    public static final String NOTIFY =
+    static final String NOTIFY =
             """
             pg_catalog.pg_notify(
               'polylock_' || pg_catalog.split_part(waiters[pg_catalog.cardinality(waiters)], ' ', 2), name)
             """;
 
     /** The remaining seconds of the lease in a row. Infinite if it has no end, which only another program writes. */
-    public static final String REMAINING =
+    static final String REMAINING =
             """
             pg_catalog.date_part('epoch', lock.expires_at)
             - pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) AS remaining
             """;
 
     /** The columns that {@link RowReader#holder} reads. */
-    public static final String HOLDER =
+    static final String HOLDER =
             "lock.name, lock.owner::pg_catalog.text, lock.label, lock.token, $NOW AS now, $REMAINING";
 
     private SqlFragments() {}
