@@ -20,7 +20,7 @@ public final class EvictionWarning {
 
     public EvictionWarning() {}
 
-    /** @param info the answer to {@code INFO}, with the section on memory */
+    /** Reads the section on memory in an answer to {@code INFO}. */
     public void check(String place, String info) {
         Matcher policy = POLICY.matcher(info);
         if (MEMORY_LIMIT.matcher(info).find() && policy.find() && warned.compareAndSet(false, true)) {

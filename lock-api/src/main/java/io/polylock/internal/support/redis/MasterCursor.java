@@ -33,7 +33,7 @@ public record MasterCursor(String rank, String cursor, String address) {
         }
     }
 
-    /** @param after {@link Page#next()} of the previous page; empty for the first page */
+    /** Parses {@link Page#next()} of the previous page, which is empty before the first page. */
     public static MasterCursor of(Optional<String> after) {
         if (after.isEmpty()) {
             return new MasterCursor("", ScanPage.START, "");

@@ -9,7 +9,7 @@ public final class RedissonVersion {
 
     private RedissonVersion() {}
 
-    /** @throws IllegalStateException if the class loader has no suitable Redisson */
+    /** Throws an {@link IllegalStateException} if the class loader has no suitable Redisson. */
     public static void require(ClassLoader loader) {
         try {
             Class.forName(NEWEST_TYPE, false, loader);

@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.spi.LockClock;
