@@ -60,7 +60,7 @@ public record SharedRenewals(
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
         Deadline deadline = deadlineOf(requests);
-        Map<LockRequest, RenewResult> results = new IdentityHashMap<>();
+        IdentityHashMap<LockRequest, RenewResult> results = new IdentityHashMap<>();
         List<LockRequest> alone = new ArrayList<>();
         List<List<LockRequest>> shares = divide(requests);
         Iterator<RenewResult> ofShares = run(shares, deadline).iterator();
