@@ -11,6 +11,7 @@ import com.mongodb.client.ClientSession;
 import io.polylock.Lease;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
+import io.polylock.servers.LogCapture;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
@@ -36,10 +37,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.logging.Handler;
+import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.StreamHandler;
@@ -325,23 +326,24 @@ class MongoLockBackendIT {
     void aLogHandlerThatThrowsFailsNoRequest() {
         mongo.run("{create: 'polylock'}");
         mongo.failNext("createIndexes", "errorCode: 50");
-        List<String> logged = new CopyOnWriteArrayList<>();
+
         Handler broken = new StreamHandler() {
             @Override
             public synchronized void publish(LogRecord line) {
-                logged.add(line.getMessage());
+
                 throw new IllegalStateException("the log is full");
             }
         };
         Logger logger = Logger.getLogger("io.polylock");
-        logger.addHandler(broken);
-        try {
+        try (LogCapture log = LogCapture.of(Level.WARNING)) {
+            logger.addHandler(broken);
+
             token(backend.tryAcquire(request("a")));
+
+            assertThat(log.messages()).anyMatch(line -> line.contains("until you create the index"));
         } finally {
             logger.removeHandler(broken);
         }
-
-        assertThat(logged).anyMatch(line -> line.contains("until you create the index"));
     }
 
     @Test
