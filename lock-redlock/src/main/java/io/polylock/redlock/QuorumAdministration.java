@@ -3,6 +3,8 @@ package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
 import io.polylock.redlock.NodeStatus.State;
+import io.polylock.redlock.internal.node.QuorumNode;
+import io.polylock.redlock.internal.round.Quorum;
 import io.polylock.spi.Memory;
 import io.polylock.spi.QuorumMember;
 import java.time.Duration;
@@ -14,64 +16,39 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
 /** The operations for operators: the status of the nodes, and the initialisation of a new quorum. Thread-safe. */
-final class QuorumAdministration {
-
-    private final Quorum quorum;
-    private final Duration quarantine;
-
-    QuorumAdministration(Quorum quorum) {
-        this.quorum = quorum;
-        this.quarantine = quorum.options().quarantine();
-    }
-
-    /** A memory of a node, and the clock of this machine at the same time. */
-    private record Reading(Memory memory, long localMicros) {}
+record QuorumAdministration(Quorum quorum) {
 
     List<NodeStatus> status(Duration answerWithin) {
-        List<CompletableFuture<Reading>> pending = sendToAll(answerWithin, this::read);
+        List<CompletableFuture<NodeStatus>> pending = sendToAll(answerWithin, this::read);
         List<NodeStatus> status = new ArrayList<>();
         for (QuorumNode node : quorum.nodes()) {
             try {
-                status.add(status(node, quorum.await(pending.get(node.number()), answerWithin)));
+                status.add(quorum.await(pending.get(node.number()), answerWithin));
             } catch (LockBackendException e) {
-                status.add(new NodeStatus(
-                        node.name(),
-                        State.DOWN,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.of(String.valueOf(e.getMessage()))));
+                Optional<String> why = Optional.of(String.valueOf(e.getMessage()));
+                status.add(new NodeStatus(node.name(), State.DOWN, Optional.empty(), Optional.empty(), why));
             }
         }
         return status;
     }
 
     /** Reads twice, because the first request may have to connect, and its duration would falsify the offset of the clock. */
-    private Reading read(QuorumMember member, Duration left) {
-        Duration half = left.dividedBy(2);
-        Object unused = member.memory(half);
+    private NodeStatus read(QuorumNode node, Duration within) {
+        Duration half = within.dividedBy(2);
+        Object unused = node.feature(QuorumMember.class).memory(half);
         long sent = quorum.clock().epochMicros();
-        Memory memory = member.memory(half);
-        return new Reading(memory, sent + (quorum.clock().epochMicros() - sent) / 2);
-    }
-
-    private NodeStatus status(QuorumNode node, Reading reading) {
-        Duration left = quarantine.minus(reading.memory.age());
-        Optional<Duration> offset =
-                Optional.of(Duration.of(reading.memory.clockMicros() - reading.localMicros, ChronoUnit.MICROS));
-        return left.compareTo(Duration.ZERO) > 0
-                ? new NodeStatus(
-                        node.name(),
-                        State.QUARANTINED,
-                        Optional.of(left),
-                        offset,
-                        Optional.of("it is new or has lost its data, so it may have forgotten locks"))
-                : new NodeStatus(node.name(), State.UP, Optional.empty(), offset, Optional.empty());
+        Memory memory = node.feature(QuorumMember.class).memory(half);
+        long localMicros = sent + (quorum.clock().epochMicros() - sent) / 2;
+        Optional<Duration> offset = Optional.of(Duration.of(memory.clockMicros() - localMicros, ChronoUnit.MICROS));
+        Optional<Duration> left = quorum.rules().quarantineLeft(memory.age());
+        Optional<String> why = left.map(time -> "it is new or has lost its data, so it may have forgotten locks");
+        return new NodeStatus(node.name(), left.isPresent() ? State.QUARANTINED : State.UP, left, offset, why);
     }
 
     void initialise(Duration answerWithin) {
         List<Memory> memories = requestFromAll(answerWithin, QuorumMember::memory);
         long old = memories.stream()
-                .filter(memory -> memory.age().compareTo(quarantine) >= 0)
+                .filter(memory -> quorum.rules().quarantineLeft(memory.age()).isEmpty())
                 .count();
         if (old == memories.size()) {
             return;
@@ -79,26 +56,26 @@ final class QuorumAdministration {
         if (old > 0) {
             throw new IllegalStateException("this quorum is not new, because " + old + " of " + memories.size()
                     + " nodes have old data. The others have lost theirs, and count again when their data is "
-                    + quarantine + " old");
+                    + quorum.rules().quarantine() + " old");
         }
         List<Memory> unused = requestFromAll(answerWithin, QuorumMember::vouch);
     }
 
     private List<Memory> requestFromAll(Duration answerWithin, BiFunction<QuorumMember, Duration, Memory> request) {
-        List<CompletableFuture<Memory>> pending = sendToAll(answerWithin, request);
-        return quorum.nodes().stream()
-                .map(node -> quorum.await(pending.get(node.number()), answerWithin))
+        return sendToAll(answerWithin, (node, left) -> request.apply(node.feature(QuorumMember.class), left)).stream()
+                .map(answer -> quorum.await(answer, answerWithin))
                 .toList();
     }
 
     private <T> List<CompletableFuture<T>> sendToAll(
-            Duration answerWithin, BiFunction<QuorumMember, Duration, T> request) {
+            Duration answerWithin, BiFunction<QuorumNode, Duration, T> request) {
+        quorum.requireOpen();
         List<CompletableFuture<T>> pending = new ArrayList<>();
         for (QuorumNode node : quorum.nodes()) {
-            QuorumMember member = node.backend()
-                    .feature(QuorumMember.class)
-                    .orElseThrow(() -> new IllegalStateException(node.name() + " does not report the age of its data"));
-            pending.add(node.inspections().start(answerWithin, left -> request.apply(member, left)));
+            if (node.backend().feature(QuorumMember.class).isEmpty()) {
+                throw new IllegalStateException(node.name() + " does not report the age of its data");
+            }
+            pending.add(node.inspections().start(answerWithin, left -> request.apply(node, left)));
         }
         return pending;
     }

@@ -5,6 +5,17 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.redlock.RedlockOptions.Tokens;
+import io.polylock.redlock.internal.inspection.QuorumInspection;
+import io.polylock.redlock.internal.lease.QuorumAcquire;
+import io.polylock.redlock.internal.lease.QuorumRelease;
+import io.polylock.redlock.internal.lease.QuorumRenewal;
+import io.polylock.redlock.internal.node.ClockSkewMonitor;
+import io.polylock.redlock.internal.node.QuorumEvents;
+import io.polylock.redlock.internal.node.QuorumNode;
+import io.polylock.redlock.internal.node.QuorumRules;
+import io.polylock.redlock.internal.node.SettingsComparison;
+import io.polylock.redlock.internal.round.Quorum;
+import io.polylock.redlock.internal.signal.QuorumReleaseSignals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
@@ -27,7 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
 /**
@@ -44,31 +55,26 @@ public final class RedlockBackend implements LockBackend {
 
     private static final List<Integer> SIZES = List.of(1, 3, 5, 7);
 
-    /** How long {@link #close} waits for the releases on nodes that are slower than the majority. */
-    private static final Duration CLOSE_TIME_LIMIT = Duration.ofMillis(500);
-
     private final QuorumEvents events;
     private final Quorum quorum;
     private final QuorumRenewal renewal;
     private final SettingsComparison settings;
     private final List<BackendFeature> features = new ArrayList<>();
-    private final String name;
-    private volatile boolean closed;
 
     private RedlockBackend(List<LockBackend> backends, RedlockOptions options, LockClock clock) {
         LockClock.Workers workers = clock.newWorkers("polylock-redlock");
         this.events = new QuorumEvents(options.listener(), clock, workers);
-        this.settings = new SettingsComparison(backends.size(), options, clock, events);
+        QuorumRules rules = options.rules(backends.size());
+        this.settings = new SettingsComparison(rules, events);
         QuorumNode.Shared shared = new QuorumNode.Shared(
-                options, clock, workers, events, new ClockSkewMonitor(clock, events), settings, this::nodeIsBack);
+                rules, clock, workers, events, new ClockSkewMonitor(clock, events), settings, this::nodeIsBack);
         List<QuorumNode> nodes = IntStream.range(0, backends.size())
                 .mapToObj(number -> new QuorumNode(number, backends.get(number), shared))
                 .toList();
-        this.quorum = new Quorum(nodes, options, clock, workers);
+        this.quorum = new Quorum(nodes, rules, clock, workers, new AtomicBoolean());
         this.renewal = new QuorumRenewal(quorum);
-        this.name = "redlock:" + nodes.stream().map(QuorumNode::name).collect(Collectors.joining(";"));
         addFeatures(backends);
-        nodes.forEach(node -> node.monitor().checkAfter(options.checkInterval()));
+        nodes.forEach(node -> node.monitor().checkAfter(rules.checkInterval()));
     }
 
     /**
@@ -118,27 +124,24 @@ public final class RedlockBackend implements LockBackend {
     }
 
     private void addFeatures(List<LockBackend> nodes) {
-        if (quorum.options().tokens() == Tokens.FENCED) {
-            features.add(new QuorumFencing());
+        if (quorum.rules().tokens() == Tokens.FENCED) {
+            features.add(new Fencing() {});
         }
         if (allHave(QuorumMember.class, nodes) || allHave(Handover.class, nodes)) {
             features.add((Handover)
                     (giver, heir) -> quorum.await(startAcquire(heir, Optional.of(giver)), heir.answerWithin()));
         }
         if (allHave(BatchRenewal.class, nodes)) {
-            features.add((BatchRenewal) requests -> {
-                requireOpen();
-                return renewal.renewAll(requests);
-            });
+            features.add((BatchRenewal) renewal::renewAll);
         }
         if (quorum.nodes().stream().noneMatch(QuorumNode::needsThreads)) {
             features.add(new QuorumAsyncRequests());
         }
         if (allHave(ReleaseSignals.class, nodes)) {
-            features.add(new QuorumReleaseSignals(quorum, this::requireOpen));
+            features.add(new QuorumReleaseSignals(quorum));
         }
         if (allHave(Inspection.class, nodes)) {
-            features.add(new QuorumInspection(quorum, this::requireOpen));
+            features.add(new QuorumInspection(quorum));
         }
         List<ResendingClient> resending = nodes.stream()
                 .flatMap(node -> node.feature(ResendingClient.class).stream())
@@ -158,8 +161,8 @@ public final class RedlockBackend implements LockBackend {
     }
 
     private CompletableFuture<Acquisition> startAcquire(LockRequest request, Optional<OwnerToken> giver) {
-        requireOpen();
-        quorum.options().requireTtlWithinMaximum(request);
+        quorum.requireOpen();
+        quorum.rules().requireAllowedTtl(request);
         if (settings.takePart()) {
             quorum.nodes().forEach(node -> node.monitor().checkSoon());
         }
@@ -169,38 +172,13 @@ public final class RedlockBackend implements LockBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        requireOpen();
-        quorum.options().requireTtlWithinMaximum(request);
         return renewal.renew(request);
     }
 
     /** Releases the lock on all nodes. A node that is down is released when it answers again. */
     @Override
     public Ownership release(LockRequest request) {
-        return quorum.await(startRelease(request), request.answerWithin());
-    }
-
-    private CompletableFuture<Ownership> startRelease(LockRequest request) {
-        requireOpen();
-        renewal.stopRegaining(request.owner());
-        Duration patience = quorum.options().nodeDeadline();
-        return OwnershipCount.ask(quorum, request.answerWithin(), patience, (node, left) -> node.releases()
-                        .release(request.withAnswerWithin(left)))
-                .thenApply(count -> {
-                    // A release that fails is not repeated, because its caller decides about that.
-                    Ownership result = count.result(request.name());
-                    quorum.nodes().forEach(node -> finishRelease(node, request, count.answers()));
-                    return result;
-                });
-    }
-
-    private static void finishRelease(QuorumNode node, LockRequest request, Answers<Ownership> answers) {
-        CompletableFuture<Ownership> sent = answers.requests().get(node);
-        if (sent == null) {
-            node.releases().releaseInBackground(request);
-        } else {
-            var unused = node.releases().repeatIfMissed(request, sent);
-        }
+        return quorum.await(new QuorumRelease(quorum, renewal, request).run(), request.answerWithin());
     }
 
     /**
@@ -210,7 +188,6 @@ public final class RedlockBackend implements LockBackend {
      * @return one status for each node, in the order of the nodes
      */
     public List<NodeStatus> nodes(Duration answerWithin) {
-        requireOpen();
         return new QuorumAdministration(quorum).status(answerWithin);
     }
 
@@ -224,7 +201,6 @@ public final class RedlockBackend implements LockBackend {
      * @throws LockBackendException if a node does not answer; some nodes may have been initialised
      */
     public void initialise(Duration answerWithin) {
-        requireOpen();
         new QuorumAdministration(quorum).initialise(answerWithin);
     }
 
@@ -235,33 +211,19 @@ public final class RedlockBackend implements LockBackend {
 
     @Override
     public void close() {
-        closed = true;
-        List<CompletableFuture<?>> underWay = quorum.nodes().stream()
-                .filter(node -> !node.health().isDown())
-                .flatMap(node -> node.releases().underWay().stream())
-                .toList();
-        Futures.awaitAll(underWay, LockClock.system(), CLOSE_TIME_LIMIT);
-        quorum.workers().close();
+        quorum.close();
         events.flush();
         quorum.nodes().forEach(node -> node.backend().close());
     }
 
     @Override
     public String toString() {
-        return name;
+        return quorum.toString();
     }
 
     private void nodeIsBack() {
         renewal.nodeIsBack();
     }
-
-    private void requireOpen() {
-        if (closed) {
-            throw new IllegalStateException("the backend " + name + " is closed");
-        }
-    }
-
-    private static final class QuorumFencing implements Fencing {}
 
     private record QuorumResendingClient(List<ResendingClient> nodes) implements ResendingClient {
 
@@ -285,7 +247,7 @@ public final class RedlockBackend implements LockBackend {
 
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
-            return Futures.started(() -> startRelease(request));
+            return Futures.started(new QuorumRelease(quorum, renewal, request)::run);
         }
     }
 }

@@ -27,23 +27,20 @@ public final class RedlockBackendFactory implements LockBackendFactory {
 
     @Override
     public Set<String> schemes() {
-        return RedlockUrl.schemes();
+        return RedlockUrl.SCHEMES.keySet();
     }
 
     @Override
     public LockBackend open(BackendUrl url) {
         RedlockUrl parsed = RedlockUrl.parse(url);
         List<LockBackend> nodes = new ArrayList<>();
-        boolean opened = false;
+
         try {
             parsed.nodes().forEach(node -> nodes.add(LockBackend.open(node)));
-            RedlockBackend backend = RedlockBackend.of(nodes, parsed.options());
-            opened = true;
-            return backend;
-        } finally {
-            if (!opened) {
-                nodes.forEach(LockBackend::close);
-            }
+            return RedlockBackend.of(nodes, parsed.options());
+        } catch (RuntimeException | Error e) {
+            nodes.forEach(LockBackend::close);
+            throw e;
         }
     }
 }

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
-import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
-import io.polylock.spi.LockRequest;
+import io.polylock.redlock.internal.node.QuorumRules;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
 
 /**
  * The options of a quorum. {@code maxTtl} and {@code maxSkew} must be the same for all clients of the quorum. Immutable.
@@ -21,11 +18,6 @@ import java.util.Optional;
  */
 public record RedlockOptions(
         Tokens tokens, Duration nodeDeadline, Duration maxTtl, Duration maxSkew, RedlockListener listener) {
-
-    private static final Duration LARGEST_DEADLINE = Duration.ofMinutes(1);
-    private static final Duration SMALLEST_TTL = Duration.ofMillis(10);
-    private static final Duration LARGEST_TTL = Duration.ofDays(365);
-    private static final Duration LARGEST_SKEW = Duration.ofHours(1);
 
     /** Whether leases have fencing tokens. */
     public enum Tokens {
@@ -51,9 +43,9 @@ public record RedlockOptions(
     public RedlockOptions {
         Objects.requireNonNull(tokens, "tokens");
         Objects.requireNonNull(listener, "listener");
-        requireRange("nodeDeadline", nodeDeadline, Duration.ofMillis(1), LARGEST_DEADLINE);
-        requireRange("maxTtl", maxTtl, SMALLEST_TTL, LARGEST_TTL);
-        requireRange("maxSkew", maxSkew, Duration.ZERO, LARGEST_SKEW);
+        requireRange("nodeDeadline", nodeDeadline, Duration.ofMillis(1), Duration.ofMinutes(1));
+        requireRange("maxTtl", maxTtl, Duration.ofMillis(10), Duration.ofDays(365));
+        requireRange("maxSkew", maxSkew, Duration.ZERO, Duration.ofHours(1));
     }
 
     /**
@@ -101,30 +93,8 @@ public record RedlockOptions(
         return new RedlockOptions(tokens, nodeDeadline, maxTtl, maxSkew, newListener);
     }
 
-    /** The age from which the memory of a node counts. Every lock that the node may have forgotten has ended by then. */
-    Duration quarantine() {
-        return maxTtl.plus(maxSkew);
-    }
-
-    /** The time between two checks of a healthy node: a quarter of the {@link #quarantine}, and 250 ms to 15 s. */
-    Duration checkInterval() {
-        return Duration.ofMillis(Math.max(250, Math.min(15_000, quarantine().toMillis() / 4)));
-    }
-
-    /** The failure of a request whose lock could outlast the {@link #quarantine}, or empty if its TTL is allowed. */
-    Optional<LockBackendException> ttlRefusal(LockRequest request) {
-        return request.ttl().compareTo(maxTtl) <= 0
-                ? Optional.empty()
-                : Optional.of(new LockBackendException(
-                        Outcome.REFUSED,
-                        "the TTL of a lock on this quorum must be at most " + maxTtl + " (maxTtl), but that of lock '"
-                                + request.name() + "' is " + request.ttl()));
-    }
-
-    void requireTtlWithinMaximum(LockRequest request) {
-        ttlRefusal(request).ifPresent(refusal -> {
-            throw refusal;
-        });
+    QuorumRules rules(int nodes) {
+        return new QuorumRules(nodes, tokens, nodeDeadline, maxTtl, maxSkew);
     }
 
     private static void requireRange(String what, Duration value, Duration least, Duration most) {

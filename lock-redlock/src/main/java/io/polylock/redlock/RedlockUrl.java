@@ -17,10 +17,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** The nodes and the options in the URL of a quorum. Immutable. */
-final class RedlockUrl {
+record RedlockUrl(List<BackendUrl> nodes, RedlockOptions options) {
+
+    /** The scheme of the nodes for each scheme of a quorum. */
+    static final Map<String, String> SCHEMES = Map.of("redlock", "redis", "redlocks", "rediss");
 
     private static final Set<String> OPTIONS = Set.of("tokens", "nodeDeadline", "maxTtl", "maxSkew");
-    private static final Map<String, String> SCHEMES = Map.of("redlock", "redis", "redlocks", "rediss");
+
     private static final Pattern OPTION = Pattern.compile("([a-zA-Z]+)=([^:]*)");
     private static final Pattern MILLIS = Pattern.compile("[0-9]{1,15}");
 
@@ -29,18 +32,6 @@ final class RedlockUrl {
 
     private static final Pattern REDIS =
             Pattern.compile("\\s*(?:redis|valkey)s?:.*", Pattern.DOTALL | Pattern.CASE_INSENSITIVE);
-
-    private final List<BackendUrl> nodes;
-    private final RedlockOptions options;
-
-    private RedlockUrl(List<BackendUrl> nodes, RedlockOptions options) {
-        this.nodes = List.copyOf(nodes);
-        this.options = options;
-    }
-
-    static Set<String> schemes() {
-        return SCHEMES.keySet();
-    }
 
     /**
      * Parses a URL that has one of the schemes.
@@ -56,39 +47,21 @@ final class RedlockUrl {
         return url.hosts().isEmpty() ? parseList(url) : parseHosts(url);
     }
 
-    List<BackendUrl> nodes() {
-        return nodes;
-    }
-
-    RedlockOptions options() {
-        return options;
-    }
-
     /** Parses a list of hosts. They are Redis servers that share all other parts of the URL. */
     private static RedlockUrl parseHosts(BackendUrl url) {
-        Map<String, String> quorumOptions = new LinkedHashMap<>();
-        Map<String, String> nodeOptions = new LinkedHashMap<>(url.options());
-        for (String option : OPTIONS) {
-            String value = nodeOptions.remove(option);
-            if (value != null) {
-                quorumOptions.put(option, value);
-            }
-        }
         String login = url.user().map(RedlockUrl::encoded).orElse("")
                 + url.password().map(password -> ":" + encoded(password)).orElse("");
         String path = url.path().isEmpty() ? "" : "/" + encoded(url.path());
-        String query = nodeOptions.isEmpty()
-                ? ""
-                : "?"
-                        + nodeOptions.entrySet().stream()
-                                .map(each -> encoded(each.getKey()) + "=" + encoded(each.getValue()))
-                                .collect(Collectors.joining("&"));
+        String query = url.options().entrySet().stream()
+                .filter(each -> !OPTIONS.contains(each.getKey()))
+                .map(each -> encoded(each.getKey()) + "=" + encoded(each.getValue()))
+                .collect(Collectors.joining("&"));
+        String beforeHost = SCHEMES.get(url.scheme()) + "://" + (login.isEmpty() ? "" : login + "@");
+        String afterHost = path + (query.isEmpty() ? "" : "?" + query);
         List<BackendUrl> nodes = url.hosts().stream()
-                .map(host ->
-                        SCHEMES.get(url.scheme()) + "://" + (login.isEmpty() ? "" : login + "@") + host + path + query)
-                .map(RedlockUrl::node)
+                .map(host -> node(beforeHost + host + afterHost))
                 .toList();
-        return new RedlockUrl(nodes, options(quorumOptions));
+        return new RedlockUrl(nodes, options(url.options()));
     }
 
     /** Parses the URLs of nodes and the options of the quorum, which are separated by semicolons. */
@@ -111,7 +84,7 @@ final class RedlockUrl {
                 nodes.add(node(part));
             }
         }
-        return new RedlockUrl(nodes, options(quorumOptions));
+        return new RedlockUrl(List.copyOf(nodes), options(quorumOptions));
     }
 
     /**
@@ -123,14 +96,15 @@ final class RedlockUrl {
                 REDIS.matcher(text).matches() ? REPLICAS.matcher(text).replaceAll("") : text);
     }
 
-    private static RedlockOptions options(Map<String, String> quorumOptions) {
+    private static RedlockOptions options(Map<String, String> ofUrl) {
         RedlockOptions options = RedlockOptions.DEFAULTS;
-        for (Map.Entry<String, String> each : quorumOptions.entrySet()) {
+        for (Map.Entry<String, String> each : ofUrl.entrySet()) {
             options = switch (each.getKey()) {
                 case "tokens" -> options.withTokens(tokens(each.getValue()));
                 case "nodeDeadline" -> options.withNodeDeadline(millis(each));
                 case "maxTtl" -> options.withMaxTtl(millis(each));
-                default -> options.withMaxSkew(millis(each));
+                case "maxSkew" -> options.withMaxSkew(millis(each));
+                default -> options; // belongs to the nodes
             };
         }
         return options;

@@ -12,6 +12,8 @@ import io.polylock.memory.MemoryStore;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.memory.VirtualClock;
 import io.polylock.redlock.InterceptedBackend.Interceptor;
+import io.polylock.redlock.internal.node.BlockingNodeAdapter;
+import io.polylock.redlock.internal.node.NodeThreads;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Inspection;

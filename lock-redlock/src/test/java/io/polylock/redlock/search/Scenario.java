@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock.search;
 
-import io.polylock.redlock.ClientDecision;
+import io.polylock.redlock.internal.lease.ClientDecision;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.polylock.redlock.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.redlock.ClientDecision;
+import io.polylock.redlock.internal.lease.ClientDecision;
 import io.polylock.redlock.search.Scenario.CounterLoss;
 import io.polylock.redlock.search.StateSearch.Report;
 import io.polylock.redlock.search.StateSearch.Violation;

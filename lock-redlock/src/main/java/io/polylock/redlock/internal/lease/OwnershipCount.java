@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redlock.internal.lease;
+
+import io.polylock.LockBackendException;
+import io.polylock.redlock.internal.node.QuorumNode;
+import io.polylock.redlock.internal.round.Answers;
+import io.polylock.redlock.internal.round.Question;
+import io.polylock.redlock.internal.round.Quorum;
+import io.polylock.spi.LockName;
+import io.polylock.spi.Ownership;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+
+/**
+ * The answers to the renewal or release of one lease. The lease is held if a majority still held it, and lost if so many nodes did not
+ * hold it that no majority is left. Otherwise the outcome is unknown.
+ */
+record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
+
+    /** Asks all nodes. After a majority has answered, a silent node is waited for as long as the patience. */
+    static CompletableFuture<OwnershipCount> ask(
+            Quorum quorum,
+            Duration within,
+            Duration patience,
+            BiFunction<QuorumNode, Duration, CompletableFuture<Ownership>> send) {
+        Question<Ownership> question = new Question<>(
+                send,
+                answers -> new OwnershipCount(quorum, answers).isDecided(),
+                answers -> new OwnershipCount(quorum, answers).isLost()
+                        ? Optional.of(patience)
+                        : quorum.afterAskingAll(answers, patience));
+        return quorum.ask(quorum.nodes(), within, question).thenApply(answers -> new OwnershipCount(quorum, answers));
+    }
+
+    /** Mixed answers can show that the lease is lost, but not yet whether another owner holds the lock. */
+    private boolean isDecided() {
+        return Arrays.stream(Ownership.values()).anyMatch(each -> answers.count(each) >= quorum.majority());
+    }
+
+    boolean isHeld() {
+        return answers.count(Ownership.HELD) >= quorum.majority();
+    }
+
+    boolean isLost() {
+        return answers.received().size() - answers.count(Ownership.HELD)
+                > quorum.nodes().size() - quorum.majority();
+    }
+
+    /** Throws {@link LockBackendException} if neither side has a majority. */
+    Ownership result(LockName name) {
+        if (isHeld()) {
+            return Ownership.HELD;
+        }
+        if (isLost()) {
+            boolean isTaken = answers.count(Ownership.OTHER_OWNER) > answers.count(Ownership.ABSENT);
+            return isTaken ? Ownership.OTHER_OWNER : Ownership.ABSENT;
+        }
+        throw quorum.unavailable("lock '" + name + "'", answers.count(Ownership.HELD), answers.failures());
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redlock.internal.lease;
+
+import io.polylock.redlock.internal.node.QuorumNode;
+import io.polylock.redlock.internal.round.Quorum;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Releases a lock on all nodes. A node that is down is released when it answers again. */
+public record QuorumRelease(Quorum quorum, QuorumRenewal renewal, LockRequest request) {
+
+    public CompletableFuture<Ownership> run() {
+        quorum.requireOpen();
+        renewal.stopRegaining(request.owner());
+        Duration patience = quorum.rules().nodeDeadline();
+        return OwnershipCount.ask(quorum, request.answerWithin(), patience, this::send)
+                .thenApply(count -> {
+                    // A release that fails is not repeated, because its caller decides about that.
+                    Ownership result = count.result(request.name());
+                    for (QuorumNode node : quorum.nodes()) {
+                        CompletableFuture<Ownership> sent =
+                                count.answers().requests().get(node);
+                        if (sent == null) {
+                            node.releases().releaseInBackground(request);
+                        } else {
+                            var unused = node.releases().repeatIfMissed(request, sent);
+                        }
+                    }
+                    return result;
+                });
+    }
+
+    private CompletableFuture<Ownership> send(QuorumNode node, Duration left) {
+        return node.releases().release(request.withAnswerWithin(left));
+    }
+}

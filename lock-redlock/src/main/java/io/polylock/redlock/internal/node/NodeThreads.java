@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redlock.internal.node;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Futures;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/** Threads for blocking requests to one node. Thread-safe. */
+public record NodeThreads(String node, Executor threads, LockClock clock) {
+
+    /**
+     * Starts a request.
+     *
+     * @param answerWithin the time limit, which includes the wait for a thread
+     * @param request receives the part of the time limit that is left when it starts
+     */
+    public <T> CompletableFuture<T> start(Duration answerWithin, Function<Duration, T> request) {
+        long start = clock.nanoTime();
+        Supplier<T> task = () -> {
+            Duration left = answerWithin.minusNanos(clock.nanoTime() - start);
+            if (left.isNegative() || left.isZero()) {
+                throw notSent("all of its threads were busy");
+            }
+            return request.apply(left);
+        };
+        return Futures.of(() -> CompletableFuture.supplyAsync(task, threads))
+                .exceptionally(refusal -> CompletableFuture.failedFuture(notSent(
+                        refusal instanceof RejectedExecutionException
+                                ? "the backend is closed"
+                                : "the JVM cannot start a thread")))
+                .join();
+    }
+
+    private LockBackendException notSent(String reason) {
+        return new LockBackendException(Outcome.NOT_APPLIED, "no request was sent to " + node + ": " + reason);
+    }
+}
