@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -23,19 +24,25 @@ public record NodeThreads(String node, Executor threads, LockClock clock) {
      */
     public <T> CompletableFuture<T> start(Duration answerWithin, Function<Duration, T> request) {
         long start = clock.nanoTime();
+        AtomicBoolean hasThread = new AtomicBoolean();
         Supplier<T> task = () -> {
+            hasThread.set(true);
             Duration left = answerWithin.minusNanos(clock.nanoTime() - start);
             if (left.isNegative() || left.isZero()) {
                 throw notSent("all of its threads were busy");
             }
             return request.apply(left);
         };
-        return Futures.of(() -> CompletableFuture.supplyAsync(task, threads))
-                .exceptionally(refusal -> CompletableFuture.failedFuture(notSent(
-                        refusal instanceof RejectedExecutionException
-                                ? "the backend is closed"
-                                : "the JVM cannot start a thread")))
-                .join();
+        return Futures.started(() -> CompletableFuture.supplyAsync(task, threads))
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedFuture(hasThread.get() ? failure : refused(failure)));
+    }
+
+    private LockBackendException refused(Throwable failure) {
+        return notSent(
+                failure instanceof RejectedExecutionException
+                        ? "the backend is closed"
+                        : "the JVM cannot start a thread");
     }
 
     private LockBackendException notSent(String reason) {
