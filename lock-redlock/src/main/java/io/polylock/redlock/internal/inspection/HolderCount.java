@@ -51,7 +51,7 @@ record HolderCount(Quorum quorum, Answers<Optional<Holder>> reports) {
         return holders().map(Holder::ownerHint).distinct().toList();
     }
 
-    /** If a minority has the lock or does not answer, the reporting nodes may have been the rest of its majority, and have lost their data. */
+    /** If a minority has the lock or does not answer, nodes that have lost their data may have been the rest of its majority. */
     List<QuorumNode> mayHaveForgotten() {
         List<QuorumNode> reporting =
                 quorum.nodes().stream().filter(reports.received()::containsKey).toList();
