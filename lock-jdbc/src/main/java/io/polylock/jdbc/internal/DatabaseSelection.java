@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.mysql.MySqlDatabase;
 import io.polylock.jdbc.internal.mysql.MySqlErrors;
 import io.polylock.jdbc.internal.operation.Dialect;
@@ -25,7 +25,7 @@ final class DatabaseSelection implements DialectSource {
 
     private final Target target;
     private final TableSettings settings;
-    private final ConnectionErrors ofUnknown;
+    private final SqlErrors ofUnknown;
     private final OperationExecutor executor;
     private volatile Optional<DatabaseParts> selected = Optional.empty();
 
@@ -35,7 +35,7 @@ final class DatabaseSelection implements DialectSource {
     DatabaseSelection(Target target, TableSettings settings) {
         this.target = target;
         this.settings = settings;
-        this.ofUnknown = new ConnectionErrors(
+        this.ofUnknown = new SqlErrors(
                 target.server().apply(UNKNOWN), settings.table().name(), failure -> MySqlErrors.loginRefusal(failure)
                         .or(() -> PostgresErrors.loginRefusal(failure)));
         this.executor = new OperationExecutor(target.connections(), this);
@@ -74,7 +74,7 @@ final class DatabaseSelection implements DialectSource {
     }
 
     @Override
-    public ConnectionErrors errors() {
+    public SqlErrors errors() {
         return selected.map(DatabaseParts::errors).orElse(ofUnknown);
     }
 

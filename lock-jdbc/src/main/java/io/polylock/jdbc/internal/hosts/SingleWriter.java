@@ -3,10 +3,10 @@ package io.polylock.jdbc.internal.hosts;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.hosts.Hosts.Contact;
 import io.polylock.jdbc.internal.hosts.Hosts.Survey;
@@ -192,8 +192,8 @@ public final class SingleWriter implements SqlSupplier<Connection> {
         }
         Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
         if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
-            throw ConnectionErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis()
-                    + " ms ahead of " + other + ", so it would end leases early; synchronise the clocks");
+            throw SqlErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis() + " ms ahead of "
+                    + other + ", so it would end leases early; synchronise the clocks");
         }
     }
 
@@ -244,7 +244,7 @@ public final class SingleWriter implements SqlSupplier<Connection> {
     }
 
     private static SQLException twoWriters(String one, String other) {
-        return ConnectionErrors.unsafeSetup(
+        return SqlErrors.unsafeSetup(
                 "has two writable hosts that are not one cluster, " + one + " and " + other
                         + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
     }

@@ -3,7 +3,7 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
  * statement finds out which leases were not renewed. Thread-safe.
  */
 record MySqlBatchRenewal(
-        MySqlTable table, TimedStatements timed, OperationExecutor executor, ConnectionErrors errors, PoolState pool)
+        MySqlTable table, TimedStatements timed, OperationExecutor executor, SqlErrors errors, PoolState pool)
         implements BatchStatements {
 
     /** One locked row may delay the other renewals for this part of the time. */

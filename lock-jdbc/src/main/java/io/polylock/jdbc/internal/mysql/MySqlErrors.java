@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import static io.polylock.jdbc.internal.driver.ConnectionErrors.reason;
+import static io.polylock.jdbc.internal.driver.SqlErrors.reason;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Causes;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.sql.SQLException;
@@ -20,7 +20,7 @@ import java.util.Set;
  *
  * @param general the errors that are the same on all databases
  */
-public record MySqlErrors(ConnectionErrors general) {
+public record MySqlErrors(SqlErrors general) {
 
     /** A lock wait timeout, and MariaDB's {@code max_statement_time}. */
     private static final Set<Integer> WAITED_TOO_LONG = Set.of(1205, 1969);
@@ -55,7 +55,7 @@ public record MySqlErrors(ConnectionErrors general) {
             Map.entry(4151, "has locked the account"));
 
     MySqlErrors(LockTable table, String server) {
-        this(new ConnectionErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal));
+        this(new SqlErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal));
     }
 
     /** What the server said about a login that another attempt would not change. Empty for other failures. */
@@ -106,7 +106,7 @@ public record MySqlErrors(ConnectionErrors general) {
     LockBackendException statementFailed(Throwable failure, String table) {
         int number = number(failure);
         if (hasWaitedTooLong(failure) || isConflict(failure)) {
-            return general.notApplied(ConnectionErrors.ROW_LOCKED + reason(failure), failure);
+            return general.notApplied(SqlErrors.ROW_LOCKED + reason(failure), failure);
         }
         if (READ_ONLY.contains(number)) {
             return general.notApplied(
@@ -189,8 +189,7 @@ public record MySqlErrors(ConnectionErrors general) {
     /** The innermost number of an error of the server, or 0 for an error of the driver. */
     private static int number(Throwable failure) {
         return Causes.of(failure).chain().stream()
-                .map(cause ->
-                        cause instanceof SQLException error ? error.getErrorCode() : ConnectionErrors.vendorCode(cause))
+                .map(cause -> cause instanceof SQLException error ? error.getErrorCode() : SqlErrors.vendorCode(cause))
                 .filter(number -> number > 0)
                 .reduce(0, (outer, inner) -> inner);
     }

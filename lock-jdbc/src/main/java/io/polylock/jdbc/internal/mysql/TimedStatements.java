@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
@@ -39,7 +39,7 @@ final class TimedStatements {
     /** The limit is rounded down to this many bits, so that a driver that prepares statements on the server sees few texts. */
     private static final int LIMIT_BITS = 3;
 
-    private final ConnectionErrors errors;
+    private final SqlErrors errors;
     private final BackendThreads threads;
     private volatile boolean cancels;
     private volatile boolean onGalera;
@@ -52,7 +52,7 @@ final class TimedStatements {
      */
     record Reply(int count, long key) {}
 
-    TimedStatements(ConnectionErrors errors, BackendThreads threads) {
+    TimedStatements(SqlErrors errors, BackendThreads threads) {
         this.threads = threads;
         this.errors = errors;
     }

@@ -3,10 +3,10 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
@@ -318,7 +318,7 @@ final class ConnectionTemplate {
         }
     }
 
-    private ConnectionErrors errors() {
+    private SqlErrors errors() {
         return dialects.errors();
     }
 }

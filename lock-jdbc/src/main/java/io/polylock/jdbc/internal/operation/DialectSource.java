@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.operation;
 
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -16,7 +16,7 @@ public interface DialectSource {
     Dialect of(Connection connection) throws SQLException;
 
     /** They change when the product becomes known. */
-    ConnectionErrors errors();
+    SqlErrors errors();
 
     /** The largest number of requests in a shared statement. Before the first connection it suits each product. */
     int mostSharedRequests();

@@ -4,7 +4,7 @@ package io.polylock.jdbc.internal.operation;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.spi.Deadline;
@@ -265,7 +265,7 @@ public final class OperationExecutor implements AutoCloseable {
                         .orElseGet(() -> errors().noConnection(cause));
     }
 
-    private ConnectionErrors errors() {
+    private SqlErrors errors() {
         return dialects.errors();
     }
 }

@@ -4,7 +4,7 @@ package io.polylock.jdbc.internal.pool;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -179,7 +179,7 @@ public final class PoolState {
      *
      * @param failure hidden if it may contain a URL with a password
      */
-    public LockBackendException noConnection(ConnectionErrors errors, Throwable failure) {
+    public LockBackendException noConnection(SqlErrors errors, Throwable failure) {
         return url().flatMap(url -> syntaxes.stream()
                         .filter(syntax -> syntax.isFor(url) && !syntax.isSafe(url))
                         .findAny())
@@ -188,7 +188,7 @@ public final class PoolState {
     }
 
     /** The error for a request that got no connection of the pool in time. */
-    public LockBackendException noConnectionInTime(ConnectionErrors errors) {
+    public LockBackendException noConnectionInTime(SqlErrors errors) {
         if (isClosed()) {
             return errors.dataSourceClosed();
         }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.postgresql.sql.Parameters;
@@ -46,12 +46,12 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
 
     private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
     private final PostgresTable table;
-    private final ConnectionErrors errors;
+    private final SqlErrors errors;
 
     /** The id of this client in the column {@code waiters}. */
     private final Supplier<String> ownWaiterId;
 
-    LeaseOperations(PostgresTable table, ConnectionErrors errors, Supplier<String> ownWaiterId) {
+    LeaseOperations(PostgresTable table, SqlErrors errors, Supplier<String> ownWaiterId) {
         this.ownWaiterId = ownWaiterId;
         this.table = table;
         this.errors = errors;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.postgresql.sql.Parameters;
@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * Renews several leases of one mode in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
  * why leases were not renewed. Thread-safe.
  */
-record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, ConnectionErrors errors)
+record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, SqlErrors errors)
         implements BatchStatements {
 
     private static final Duration LONGEST_TURNS = Duration.ofSeconds(2);

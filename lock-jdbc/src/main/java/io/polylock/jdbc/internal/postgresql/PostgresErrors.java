@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import static io.polylock.jdbc.internal.driver.ConnectionErrors.reason;
-import static io.polylock.jdbc.internal.driver.ConnectionErrors.sqlError;
+import static io.polylock.jdbc.internal.driver.SqlErrors.reason;
+import static io.polylock.jdbc.internal.driver.SqlErrors.sqlError;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.sql.SQLException;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.postgresql.util.PSQLState;
  *
  * @param general the errors that are the same on all databases
  */
-public record PostgresErrors(LockTable table, ConnectionErrors general) {
+public record PostgresErrors(LockTable table, SqlErrors general) {
 
     private static final String ROW_LOCKED = "55P03";
     private static final String PERMISSION_DENIED = "42501";
@@ -42,7 +42,7 @@ public record PostgresErrors(LockTable table, ConnectionErrors general) {
      * @param server its description in messages
      */
     PostgresErrors(LockTable table, String server) {
-        this(table, new ConnectionErrors(server, table.toString(), PostgresErrors::loginRefusal));
+        this(table, new SqlErrors(server, table.toString(), PostgresErrors::loginRefusal));
     }
 
     /** What the server or a proxy said about a login that another attempt would not change. Empty for other failures. */
@@ -68,7 +68,7 @@ public record PostgresErrors(LockTable table, ConnectionErrors general) {
     /** The message for an SQL state that another attempt may not get. */
     private static String temporary(String state) {
         return switch (state) {
-            case ROW_LOCKED -> ConnectionErrors.ROW_LOCKED;
+            case ROW_LOCKED -> SqlErrors.ROW_LOCKED;
             case "57014" -> "has cancelled the statement (a statement timeout?)";
             case "57P03" -> "does not accept connections yet";
             case "53300" -> "has no connection left";

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
 import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.postgresql.sql.Parameters;
 import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  *
  * @param groupStarted gets each lock whose group has started while clients wait
  */
-record ReadOperations(PostgresTable table, ConnectionErrors errors, Consumer<LockName> groupStarted)
+record ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> groupStarted)
         implements LeaseStatements.OfReaders {
 
     /** The TTL that removes a reader. */

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.queue;
 
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.queue.RowTurns.SingleStatement;
@@ -41,7 +41,7 @@ public record Queues(OperationExecutor executor, DialectSource dialects, Request
         return new RowTurns<>(this, executor.concurrency(), executor::run, statement);
     }
 
-    ConnectionErrors errors() {
+    SqlErrors errors() {
         return dialects.errors();
     }
 

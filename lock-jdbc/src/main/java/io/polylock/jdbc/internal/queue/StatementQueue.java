@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.queue.RowTurns.Call;
 import io.polylock.spi.Deadline;
@@ -195,7 +195,7 @@ public final class StatementQueue<R> {
                 && !doubt.isConclusive().test(result)) {
             throw new LockBackendException(
                     Outcome.UNKNOWN,
-                    queues.errors().server() + " gave no answer to a shared statement" + ConnectionErrors.IN_DOUBT);
+                    queues.errors().server() + " gave no answer to a shared statement" + SqlErrors.IN_DOUBT);
         }
         return result;
     }
@@ -203,7 +203,7 @@ public final class StatementQueue<R> {
     /** A repetition that was not applied tells nothing about a statement in doubt. */
     private LockBackendException failureAfter(Decision<R> decision, LockBackendException failure) {
         return decision instanceof Decision.InDoubt && failure.outcome() != Outcome.UNKNOWN
-                ? new LockBackendException(Outcome.UNKNOWN, failure.getMessage() + ConnectionErrors.IN_DOUBT, failure)
+                ? new LockBackendException(Outcome.UNKNOWN, failure.getMessage() + SqlErrors.IN_DOUBT, failure)
                 : failure;
     }
 

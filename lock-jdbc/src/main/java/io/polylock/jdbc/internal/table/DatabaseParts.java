@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.Dialect;
 
 /**
@@ -12,7 +12,7 @@ import io.polylock.jdbc.internal.operation.Dialect;
  */
 public record DatabaseParts(
         Dialect dialect,
-        ConnectionErrors errors,
+        SqlErrors errors,
         LeaseStatements.OfWriters writers,
         LeaseStatements.OfReaders readers,
         int mostSharedRequests,

@@ -8,7 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Internals;
-import io.polylock.jdbc.internal.driver.ConnectionErrors;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.Dialect;
 import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
@@ -52,7 +52,7 @@ class OperationExecutorIT {
             }
 
             @Override
-            public ConnectionErrors errors() {
+            public SqlErrors errors() {
                 return errors.general();
             }
 

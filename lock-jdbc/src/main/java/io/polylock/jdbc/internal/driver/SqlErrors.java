@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** The errors that are the same on all databases. Each says in one sentence what happened, and whether the request was applied. */
-public final class ConnectionErrors {
+public final class SqlErrors {
 
     public static final String ROW_LOCKED =
             "has the row of this lock locked by another transaction, or the whole table";
@@ -56,7 +56,7 @@ public final class ConnectionErrors {
      * @param server its description in messages
      * @param loginRefusal the message for a failure to connect that another attempt would get too
      */
-    public ConnectionErrors(String server, String table, Function<Throwable, Optional<String>> loginRefusal) {
+    public SqlErrors(String server, String table, Function<Throwable, Optional<String>> loginRefusal) {
         this.server = server;
         this.table = table;
         this.loginRefusal = loginRefusal;
@@ -217,7 +217,7 @@ public final class ConnectionErrors {
         Throwable ofJdbc = innermost(failure, SQLException.class::isInstance).orElse(failure);
         String reason = firstLine(ofJdbc);
         return ": " + reason
-                + innermost(ofJdbc, ConnectionErrors::explains)
+                + innermost(ofJdbc, SqlErrors::explains)
                         // the name of an unknown host may be a password that the driver took for it
                         .map(cause -> cause instanceof UnknownHostException ? "unknown host" : firstLine(cause))
                         .filter(detail -> !reason.contains(detail))
