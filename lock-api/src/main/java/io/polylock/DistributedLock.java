@@ -148,7 +148,7 @@ public final class DistributedLock {
      * @throws IllegalStateException if the manager is closed or closes during the wait
      */
     public Lease acquire(Duration wait) throws InterruptedException {
-        return engine.acquire(name, options, wait);
+        return engine.calls().acquire(name, options, wait);
     }
 
     /**
@@ -165,7 +165,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the wait is negative, or if the options of the lock contradict each other
      */
     public CompletableFuture<Lease> acquireAsync(Duration wait) {
-        return engine.acquireAsync(name, options, wait);
+        return engine.calls().acquireAsync(name, options, wait);
     }
 
     /**
@@ -180,7 +180,7 @@ public final class DistributedLock {
      * @throws IllegalStateException if the manager is closed
      */
     public Optional<Lease> tryAcquire() throws InterruptedException {
-        return engine.tryAcquire(name, options);
+        return engine.calls().tryAcquire(name, options);
     }
 
     /**
@@ -287,7 +287,7 @@ public final class DistributedLock {
      */
     public <T extends @Nullable Object> CompletableFuture<T> callAsync(
             Duration wait, Function<? super Lease, ? extends CompletionStage<T>> body) {
-        return engine.callAsync(name, options, wait, body);
+        return engine.calls().callAsync(name, options, wait, body);
     }
 
     /**
@@ -302,7 +302,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the lease is of another lock, or if the options contradict each other
      */
     public void extend(Lease lease) {
-        engine.extend(lease, name, options);
+        engine.extender().extend(lease, name, options);
     }
 
     /**
@@ -325,7 +325,7 @@ public final class DistributedLock {
      * @throws IllegalStateException if the manager is closed
      */
     public Leadership lead(LockAction task) {
-        return new Leadership(engine.lead(name, options, task));
+        return new Leadership(engine.candidates().start(name, options, task));
     }
 
     /**
@@ -336,12 +336,12 @@ public final class DistributedLock {
      * @throws IllegalStateException if the manager is closed
      */
     public Leadership lead() {
-        return new Leadership(engine.lead(name, options));
+        return new Leadership(engine.candidates().start(name, options));
     }
 
     /** Like {@link #acquire}, but a short wait does not shorten the time limit of the first request. */
     Lease acquireWithFullFirstAttempt(Duration wait) throws InterruptedException {
-        return engine.acquireWithFullFirstAttempt(name, options, wait);
+        return engine.calls().acquireWithFullFirstAttempt(name, options, wait);
     }
 
     LockOptions options() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.Engine;
+import io.polylock.internal.call.SeveralLocks;
 import io.polylock.internal.lease.LeaseHandle;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
  */
 public final class Leases implements AutoCloseable {
 
-    private final Engine engine;
+    private final SeveralLocks severalLocks;
     private final List<LeaseHandle> leases;
     private final Map<String, Lease> byName;
 
-    Leases(Engine engine, List<LeaseHandle> leases) {
-        this.engine = engine;
+    Leases(SeveralLocks severalLocks, List<LeaseHandle> leases) {
+        this.severalLocks = severalLocks;
         this.leases = List.copyOf(leases);
         this.byName = leases.stream().collect(Collectors.toMap(Lease::lockName, lease -> lease));
     }
@@ -59,7 +59,7 @@ public final class Leases implements AutoCloseable {
     public void close() {
         List<LeaseHandle> reversed = new ArrayList<>(leases);
         Collections.reverse(reversed);
-        engine.releaseAll(reversed);
+        severalLocks.release(reversed);
         List<LeaseLostException> losses = new ArrayList<>();
         for (LeaseHandle lease : reversed) {
             try {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.Discovery;
 import io.polylock.internal.Engine;
+import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.discovery.Discovery;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
@@ -87,7 +88,7 @@ public final class LockManager implements AutoCloseable {
      */
     public static LockManager of(LockBackend backend, ManagerOptions options) {
         ModuleVersions.requireEqual(LockManager.class);
-        return new LockManager(new Engine(backend, options));
+        return new LockManager(new Engine(backend, options, EngineSettings.DEFAULTS));
     }
 
     /**
@@ -138,7 +139,7 @@ public final class LockManager implements AutoCloseable {
         }
         SortedMap<String, LockOptions> locks = new TreeMap<>();
         names.forEach(name -> locks.put(name, options.apply(lock(name)).options()));
-        return new Leases(engine, engine.acquireAll(locks, wait));
+        return new Leases(engine.severalLocks(), engine.severalLocks().acquire(locks, wait));
     }
 
     /**

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.concurrent.Uninterruptibles;
+import io.polylock.internal.concurrent.Interruptible;
+import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.lease.LeaseHandle;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
@@ -134,10 +134,10 @@ public final class ThreadLocks {
     }
 
     /** Repeats a call that an interrupt has ended, and keeps the interrupt flag of the thread. */
-    private static <T> T uninterruptibly(Callable<T> call) {
+    private static <T> T uninterruptibly(Interruptible<T> call) {
         Optional<T> result = Optional.empty();
         while (result.isEmpty()) {
-            result = Uninterruptibles.call(call);
+            result = Interrupts.defer(call);
         }
         return result.get();
     }

@@ -2,7 +2,7 @@
 package io.polylock.spi;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.Discovery;
+import io.polylock.internal.discovery.Discovery;
 import java.util.Optional;
 
 /**

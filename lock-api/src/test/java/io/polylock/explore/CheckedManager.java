@@ -156,17 +156,20 @@ final class CheckedManager {
 
     /** Acquires the lock before the schedule begins. */
     CheckedLease acquireBeforeStart(LockOptions options) throws InterruptedException {
-        return run.register(
-                new CheckedLease(this, engine.tryAcquire(LOCK_NAME, options).orElseThrow()));
+        return run.register(new CheckedLease(
+                this, engine.calls().tryAcquire(LOCK_NAME, options).orElseThrow()));
     }
 
     Optional<CheckedLease> tryAcquire(LockOptions options) {
-        return callAcquire("tryAcquire", () -> TWO_TIMEOUTS, () -> engine.tryAcquire(LOCK_NAME, options));
+        return callAcquire(
+                "tryAcquire", () -> TWO_TIMEOUTS, () -> engine.calls().tryAcquire(LOCK_NAME, options));
     }
 
     Optional<CheckedLease> acquire(LockOptions options, Duration wait) {
         return callAcquire(
-                "acquire", () -> wait.plus(TWO_TIMEOUTS), () -> Optional.of(engine.acquire(LOCK_NAME, options, wait)));
+                "acquire",
+                () -> wait.plus(TWO_TIMEOUTS),
+                () -> Optional.of(engine.calls().acquire(LOCK_NAME, options, wait)));
     }
 
     /**
@@ -177,11 +180,11 @@ final class CheckedManager {
         return callAcquire(
                 "acquire",
                 () -> run.faultOccurred() ? wait.plus(TWO_TIMEOUTS) : Duration.ZERO,
-                () -> Optional.of(engine.acquire(LOCK_NAME, options, wait)));
+                () -> Optional.of(engine.calls().acquire(LOCK_NAME, options, wait)));
     }
 
     CompletableFuture<Lease> acquireAsync(LockOptions options, Duration wait) {
-        return call("acquireAsync", () -> Duration.ZERO, () -> engine.acquireAsync(LOCK_NAME, options, wait));
+        return call("acquireAsync", () -> Duration.ZERO, () -> engine.calls().acquireAsync(LOCK_NAME, options, wait));
     }
 
     /** Waits until a future of {@link #acquireAsync} is done, and checks which thread completes it. */

@@ -11,11 +11,15 @@ import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.SharedTimer;
-import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.Grant;
 import io.polylock.internal.lease.HandoverSeries;
+import io.polylock.internal.lease.RenewalScheduler;
 import io.polylock.internal.lease.Validity;
+import io.polylock.internal.lifecycle.LeaseFactory;
+import io.polylock.internal.lifecycle.LeaseReleaser;
+import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
@@ -123,7 +127,8 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     public static EngineContext newEngineContext(LockBackend backend, LockClock clock) {
-        return EngineContext.of(backend, clock, EngineSettings.DEFAULTS, TIMEOUT, EventPublisher.of(List.of(), clock));
+        return EngineContext.of(
+                backend, ManagerOptions.DEFAULTS.withClock(clock).withAnswerWithin(TIMEOUT), EngineSettings.DEFAULTS);
     }
 
     /** Returns queues that do not belong to the manager. */
@@ -134,11 +139,12 @@ public final class EngineFixture implements AutoCloseable {
     /** Returns a lease that the store does not know, in an engine that has no other leases. */
     public static ActiveLease lease(EngineContext engineContext) {
         ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock());
-        WaitQueues waitQueues = new WaitQueues(
-                engineContext.clock(), engineContext.leaseServices().sharedTimer(), EngineSettings.DEFAULTS);
-        LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues);
+        WaitQueues waitQueues =
+                new WaitQueues(engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS);
+        LeaseFactory leaseFactory =
+                new LeaseFactory(engineContext, managerLifecycle, waitQueues, new RenewalScheduler(engineContext));
         return new ActiveLease(
-                engineContext.leaseServices(),
+                engineContext,
                 new Grant(
                         Slot.first(new LockName(NAME)),
                         requestOfOtherClient(TTL),

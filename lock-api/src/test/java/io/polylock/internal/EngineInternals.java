@@ -2,10 +2,12 @@
 package io.polylock.internal;
 
 import io.polylock.LockManager;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lease.UndoQueue;
+import io.polylock.internal.lease.RenewalScheduler;
 import io.polylock.internal.queue.WaitQueues;
+import io.polylock.internal.undo.UndoQueue;
 import io.polylock.spi.OwnerToken;
 import java.lang.reflect.Field;
 import java.util.Map;
@@ -13,9 +15,10 @@ import java.util.Map;
 /** Reads private state of an engine that tests need to check. */
 public final class EngineInternals {
 
-    private static final Field CONTEXT = field(Engine.class, "engineContext");
+    private static final Field CONTEXT = field(Engine.class, "context");
     private static final Field UNDOS = field(UndoQueue.class, "entries");
     private static final Field QUEUES = field(Engine.class, "waitQueues");
+    private static final Field RENEWALS = field(Engine.class, "renewals");
     private static final Field ENGINE = field(LockManager.class, "engine");
     private static final Field LEASE = field(LeaseHandle.class, "lease");
 
@@ -32,9 +35,8 @@ public final class EngineInternals {
 
     /** Returns the number of tasks of the shared timer, without those of batches of renewals, which stay until they are due. */
     public static int timerTasks(LockManager manager) {
-        EngineContext context = context((Engine) read(ENGINE, manager));
-        return context.leaseServices().sharedTimer().size()
-                - context.renewalScheduler().size();
+        Engine engine = (Engine) read(ENGINE, manager);
+        return context(engine).sharedTimer().size() - ((RenewalScheduler) read(RENEWALS, engine)).size();
     }
 
     public static OwnerToken ownerOf(LeaseHandle lease) {

@@ -12,7 +12,9 @@ import io.polylock.LockManager;
 import io.polylock.LossCause;
 import io.polylock.ManagerOptions;
 import io.polylock.ReleaseOutcome;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.ActiveLease;
+import io.polylock.internal.lease.RenewalScheduler;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -362,18 +364,19 @@ class SharedRenewalTest {
     @Test
     void endedLeasesLeaveNoTimersBehind() {
         EngineContext engineContext = EngineFixture.newEngineContext(engineFixture.backend, engineFixture.clock);
+        RenewalScheduler scheduler = new RenewalScheduler(engineContext);
         for (int i = 0; i < 1_000; i++) {
             ActiveLease lease = EngineFixture.lease(engineContext);
             lease.scheduleExpiry();
-            engineContext.renewalScheduler().schedule(lease);
-            assertThat(engineContext.leaseServices().sharedTimer().size()).isEqualTo(2);
+            scheduler.schedule(lease);
+            assertThat(engineContext.sharedTimer().size()).isEqualTo(2);
             lease.lose(LossCause.CLOSED);
         }
-        assertThat(engineContext.leaseServices().sharedTimer().size()).isOne();
-        assertThat(engineContext.renewalScheduler().size()).isOne();
+        assertThat(engineContext.sharedTimer().size()).isOne();
+        assertThat(scheduler.size()).isOne();
         engineFixture.clock.advance(EngineFixture.TTL);
-        assertThat(engineContext.leaseServices().sharedTimer().size()).isZero();
-        assertThat(engineContext.renewalScheduler().size()).isZero();
+        assertThat(engineContext.sharedTimer().size()).isZero();
+        assertThat(scheduler.size()).isZero();
         engineContext.workers().close();
     }
 

@@ -18,6 +18,7 @@ import io.polylock.LockMode;
 import io.polylock.LockTimeoutException;
 import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
+import io.polylock.internal.acquire.StartPhase;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Settings and checks that all packages of the library use. Not exported. */
+/**
+ * Options, settings and checks that all packages of the engine use. A limit, a default or a new option of a lock belongs here. Not
+ * exported.
+ */
 @NullMarked
 package io.polylock.internal.common;
 

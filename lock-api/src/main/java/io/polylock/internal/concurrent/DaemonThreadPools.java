@@ -69,7 +69,7 @@ public final class DaemonThreadPools {
     public void close() {
         shutdown();
         long start = System.nanoTime();
-        Uninterruptibles.call(() -> {
+        Interrupts.defer(() -> {
             for (ExecutorService pool : pools) {
                 if (!pool.awaitTermination(FINISH_NANOS - (System.nanoTime() - start), TimeUnit.NANOSECONDS)) {
                     return false;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Clocks, timers and thread pools. Not exported. */
+/**
+ * Clocks, timers, thread pools and interrupts, without knowledge of leases or queues. What happens if the JVM cannot start a thread
+ * belongs here. Not exported.
+ */
 @NullMarked
 package io.polylock.internal.concurrent;
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Events for listeners and for the JDK Flight Recorder. Not exported. */
+/**
+ * Delivers events to listeners and to the JDK Flight Recorder. A new event needs a method of the publisher and a type for the
+ * recorder. Not exported.
+ */
 @NullMarked
 package io.polylock.internal.event;
 

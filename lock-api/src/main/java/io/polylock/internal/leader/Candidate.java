@@ -3,37 +3,36 @@ package io.polylock.internal.leader;
 
 import io.polylock.LockAction;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.call.Calls;
+import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.CallerLoader;
-import io.polylock.internal.concurrent.Uninterruptibles;
+import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Stands for election on its own thread: acquires the lock, serves a {@link Term}, pauses, and begins again. Thread-safe. */
 public final class Candidate {
 
-    /** Waits for the lock. */
-    public interface Election {
-        LeaseHandle await(Duration wait) throws InterruptedException;
-    }
-
     /** Gives other candidates time to acquire the lock, and keeps a task that fails at once from using a processor. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /** The length of one wait, which is also the shortest time between two warnings about the store. */
-    private static final Duration WAIT = Duration.ofMinutes(1);
+    static final Duration WAIT = Duration.ofMinutes(1);
 
+    private final EngineContext context;
+    private final Calls calls;
     private final LockName name;
-    private final Election election;
+    private final LockOptions options;
     private final LockAction task;
-    private final LockClock clock;
-    private final LockClock.Workers workers;
     private final Duration closeGrace;
     private final LockClock.Pause pause;
     private final CallerLoader callerLoader = new CallerLoader();
@@ -41,34 +40,26 @@ public final class Candidate {
     private volatile Optional<Thread> thread = Optional.empty();
     private volatile Optional<Term> term = Optional.empty();
     private volatile boolean stopped;
-    private OptionalLong lastWarningNanos = OptionalLong.empty();
+    private long nextWarningNanos;
 
     /** Whether the thread waits for the lock, so that an interrupt cannot end a release. Guarded by this. */
     private boolean waiting;
 
     Candidate(
+            EngineContext context,
+            Calls calls,
             LockName name,
-            Election election,
+            LockOptions options,
             LockAction task,
-            LockClock clock,
-            LockClock.Workers workers,
             Duration closeGrace) {
+        this.context = context;
+        this.calls = calls;
         this.name = name;
-        this.election = election;
+        this.options = options;
         this.task = task;
-        this.clock = clock;
-        this.workers = workers;
         this.closeGrace = closeGrace;
-        this.pause = clock.newPause();
-    }
-
-    /** Returns a task that does nothing until its term ends. */
-    public static LockAction idleTask(LockClock clock) {
-        return lease -> {
-            while (true) {
-                clock.newPause().await(WAIT);
-            }
-        };
+        this.nextWarningNanos = context.nanoTime();
+        this.pause = context.clock().newPause();
     }
 
     /** Runs until {@link #stop}. The task has the class loader of the application that started the candidate. */
@@ -93,7 +84,7 @@ public final class Candidate {
             logFailure(e);
         }
         if (!stopped) {
-            Uninterruptibles.call(() -> {
+            Interrupts.defer(() -> {
                 pause.await(PAUSE);
                 return true;
             });
@@ -108,7 +99,9 @@ public final class Candidate {
             waiting = true;
         }
         try {
-            return Optional.of(election.await(WAIT));
+            // The timeouts are not published, because it is normal that another candidate leads.
+            Waiter.Origin origin = Waiter.Origin.ofCall(context.nanoTime(), Duration.ZERO, Waiter.Start.IN_TIME);
+            return Optional.of(calls.acquireOnce(name, options, WAIT, origin, EventPublisher.NONE));
         } catch (InterruptedException e) {
             return Optional.empty();
         } finally {
@@ -120,7 +113,7 @@ public final class Candidate {
     }
 
     private void serve(LeaseHandle lease) {
-        Term next = new Term(lease, workers);
+        Term next = new Term(lease, context.workers());
         term = Optional.of(next);
         if (stopped) {
             next.end();
@@ -133,11 +126,10 @@ public final class Candidate {
     }
 
     private void logFailure(Throwable failure) {
-        long now = clock.nanoTime();
-        boolean warns =
-                !stopped && (lastWarningNanos.isEmpty() || now - lastWarningNanos.getAsLong() >= WAIT.toNanos());
+        long now = context.nanoTime();
+        boolean warns = !stopped && now - nextWarningNanos >= 0;
         if (warns) {
-            lastWarningNanos = OptionalLong.of(now);
+            nextWarningNanos = now + WAIT.toNanos();
         }
         SafeLog.logFailure(
                 warns ? Level.WARNING : Level.DEBUG,
@@ -174,7 +166,7 @@ public final class Candidate {
         if (isCaller()) {
             return;
         }
-        LockClock.Pause closer = clock.newPause();
+        LockClock.Pause closer = context.clock().newPause();
         CompletableFuture<Void> unused = ended.thenRun(closer::wake);
         try {
             closer.await(longest);

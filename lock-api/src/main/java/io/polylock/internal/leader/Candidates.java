@@ -2,11 +2,16 @@
 package io.polylock.internal.leader;
 
 import io.polylock.LockAction;
-import io.polylock.spi.LockClock;
+import io.polylock.LockMode;
+import io.polylock.internal.call.Calls;
+import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -15,26 +20,44 @@ import java.util.function.Consumer;
 /** The running candidates of one manager. Thread-safe. */
 public final class Candidates {
 
-    private final LockClock clock;
-    private final LockClock.Workers workers;
+    private final EngineContext context;
+    private final Calls calls;
     private final Duration closeGrace;
     private final Executor threads;
     private final Set<Candidate> running = new LinkedHashSet<>();
     private boolean closed;
 
-    public Candidates(LockClock clock, LockClock.Workers workers, Duration closeGrace) {
-        this.clock = clock;
-        this.workers = workers;
+    public Candidates(EngineContext context, Calls calls, Duration closeGrace) {
+        this.context = context;
+        this.calls = calls;
         this.closeGrace = closeGrace;
-        this.threads = workers.lane("leader", Integer.MAX_VALUE);
+        this.threads = context.workers().lane("leader", Integer.MAX_VALUE);
     }
 
-    /** Starts a candidate on a thread of its own. Returns empty if the manager is closed. */
-    public synchronized Optional<Candidate> start(LockName name, Candidate.Election election, LockAction task) {
-        if (closed) {
-            return Optional.empty();
+    /** Starts a candidate whose task does nothing until its term ends. */
+    public Candidate start(LockName name, LockOptions options) {
+        return start(name, options, lease -> {
+            while (true) {
+                context.clock().newPause().await(Candidate.WAIT);
+            }
+        });
+    }
+
+    /** Starts a candidate on a thread of its own. */
+    public synchronized Candidate start(LockName name, LockOptions options, LockAction task) {
+        Objects.requireNonNull(task, "task");
+        options.checkTogether(context.settings());
+        if (options.renewal() == LockOptions.Renewal.NONE) {
+            throw new IllegalArgumentException(
+                    "a leader needs renewal, but lock '" + name + "' has none; remove withoutRenewal()");
         }
-        Candidate candidate = new Candidate(name, election, task, clock, workers, closeGrace);
+        if (options.mode() == LockMode.READ) {
+            throw new IllegalArgumentException("a leader cannot share lock '" + name + "'; remove withMode(READ)");
+        }
+        if (closed) {
+            throw ManagerLifecycle.closedException();
+        }
+        Candidate candidate = new Candidate(context, calls, name, options, task, closeGrace);
         threads.execute(() -> {
             try {
                 candidate.run();
@@ -43,7 +66,7 @@ public final class Candidates {
             }
         });
         running.add(candidate);
-        return Optional.of(candidate);
+        return candidate;
     }
 
     private synchronized void remove(Candidate candidate) {
@@ -64,7 +87,7 @@ public final class Candidates {
             closed = true;
             all = List.copyOf(running);
         }
-        long startNanos = clock.nanoTime();
+        long startNanos = context.nanoTime();
         Optional<Candidate> caller = all.stream().filter(Candidate::isCaller).findAny();
         all.forEach(Candidate::stop);
         // A task that closes the manager gets its interrupt afterwards, because it would end the grace of all holders.
@@ -81,6 +104,6 @@ public final class Candidates {
     }
 
     private Duration remainingGrace(long startNanos) {
-        return closeGrace.minusNanos(clock.nanoTime() - startNanos);
+        return closeGrace.minusNanos(context.nanoTime() - startNanos);
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Leader election on top of a lock. Not exported. */
+/**
+ * Leader election on top of a lock: when a candidate stands again, and when the task of a leader is interrupted. Not exported.
+ */
 @NullMarked
 package io.polylock.internal.leader;
 

@@ -6,13 +6,17 @@ import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
-import io.polylock.internal.concurrent.Uninterruptibles;
+import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseState.Phase;
+import io.polylock.internal.request.RequestSender;
 import io.polylock.internal.support.Futures;
-import io.polylock.spi.LockClock;
+import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ResendingClient;
+import java.lang.System.Logger.Level;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.Optional;
@@ -48,10 +52,10 @@ public final class ActiveLease {
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
     private final Releaser releaser;
-    private final LossCallbacks lossCallbacks;
-    private final LeaseState leaseState;
+
+    private final LeaseState state;
     private final RequestPermit requestPermit;
-    private final LeaseServices services;
+    private final EngineContext context;
     private final boolean exclusive;
     private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
@@ -60,23 +64,18 @@ public final class ActiveLease {
     private volatile Optional<Thread> holdingThread = Optional.empty();
 
     public ActiveLease(
-            LeaseServices leaseServices,
-            Grant grant,
-            LockOptions options,
-            HandoverSeries handoverSeries,
-            Releaser releaser) {
+            EngineContext context, Grant grant, LockOptions options, HandoverSeries handoverSeries, Releaser releaser) {
         this.slot = grant.slot();
         this.request = grant.request();
         this.fencingToken = grant.fencingToken();
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;
-        this.lossCallbacks = new LossCallbacks(leaseServices.callbackPool(), slot.lockName());
-        this.leaseState =
-                new LeaseState(new LeaseExpiry(leaseServices.clock(), grant.validity(), options), lossCallbacks);
-        this.requestPermit = new RequestPermit(leaseServices.clock());
-        this.services = leaseServices;
+
+        this.state = new LeaseState(new LeaseExpiry(context.clock(), grant.validity(), options));
+        this.requestPermit = new RequestPermit(context.clock());
+        this.context = context;
         this.exclusive = options.isExclusive();
-        this.eventPublisher = leaseServices.eventPublisher();
+        this.eventPublisher = context.eventPublisher();
     }
 
     /** Remembers the object that the application holds, without keeping it reachable. */
@@ -90,14 +89,14 @@ public final class ActiveLease {
 
     /** Returns whether the lease is held although the application has no reference to it, or its thread has ended. */
     public boolean isAbandoned() {
-        return leaseState.phase() == Phase.HELD
+        return state.phase() == Phase.HELD
                 && (handle.filter(reference -> reference.refersTo(null)).isPresent()
                         || holdingThread.filter(thread -> !thread.isAlive()).isPresent());
     }
 
     /** Returns whether the holder has ended the lease, so that a release follows or has followed. */
     public boolean isEnded() {
-        return leaseState.phase() == Phase.ENDED;
+        return state.phase() == Phase.ENDED;
     }
 
     /** Identifies the lease in events. */
@@ -126,11 +125,11 @@ public final class ActiveLease {
 
     /** The TTL that the application has chosen. That of the first request may be longer, because of a minimum hold. */
     Duration ttl() {
-        return leaseState.options().ttl();
+        return state.options().ttl();
     }
 
     LockRequest renewalRequest(Duration timeLimit) {
-        return request.withTtl(leaseState.renewalTtl()).withAnswerWithin(timeLimit);
+        return request.withTtl(state.renewalTtl()).withAnswerWithin(timeLimit);
     }
 
     OptionalLong fencingToken() {
@@ -145,55 +144,23 @@ public final class ActiveLease {
         return requestPermit;
     }
 
-    Phase phase() {
-        return leaseState.phase();
-    }
-
-    public Duration remaining() {
-        return leaseState.remaining();
-    }
-
-    long remainingNanos() {
-        return leaseState.remainingNanos();
-    }
-
-    long validityStartNanos() {
-        return leaseState.validityStartNanos();
-    }
-
-    Duration remainingValidity() {
-        return leaseState.remainingValidity();
-    }
-
-    Optional<LossCause> lossCause() {
-        return leaseState.lossCause();
-    }
-
-    public Optional<ReleaseOutcome> releaseOutcome() {
-        return leaseState.releaseOutcome();
+    public LeaseState state() {
+        return state;
     }
 
     /** Starts the timer that reports the loss of the lease at the end of its validity. */
     public void scheduleExpiry() {
-        leaseState.setExpiryCheck(
-                () -> services.sharedTimer().after(Duration.ofNanos(leaseState.remainingNanos()), this::checkExpiry));
+        state.setExpiryCheck(
+                () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
     }
 
     void loseIfExpired() {
-        report(leaseState.loseIfExpired());
+        report(state.loseIfExpired());
     }
 
     private void checkExpiry() {
         loseIfExpired();
         scheduleExpiry();
-    }
-
-    void scheduleRenewal(Supplier<LockClock.Scheduled> schedule) {
-        leaseState.setNextRenewal(schedule);
-    }
-
-    void renewalSent() {
-        leaseState.renewalSent();
     }
 
     /** Must be called with the {@link RequestPermit}. */
@@ -204,14 +171,14 @@ public final class ActiveLease {
 
     /** Continues with other options after the store has renewed the lock for their TTL. */
     void extended(LockOptions options, Validity validity) {
-        leaseState.restart(options, validity.startNanos());
+        state.restart(options, validity.startNanos());
         if (renewed(validity)) {
             scheduleExpiry();
         }
     }
 
-    LeaseServices services() {
-        return services;
+    EngineContext context() {
+        return context;
     }
 
     /**
@@ -219,12 +186,12 @@ public final class ActiveLease {
      * final.
      */
     boolean renewed(Validity validity) {
-        services.warnings().answered();
-        LeaseState.Renewal renewal = leaseState.renewed(validity);
+        context.warnings().answered();
+        LeaseState.Renewal renewal = state.renewed(validity);
         report(renewal.loss());
         if (renewal.phase() == Phase.HELD) {
             eventPublisher.renewed(slot.lockName(), renewal.marginNanos(), renewal.ttl(), id);
-        } else if (renewal.phase() == Phase.LOST && !leaseState.mayStillBeUsed()) {
+        } else if (renewal.phase() == Phase.LOST && !state.mayStillBeUsed()) {
             releaseLostLock();
         }
         return renewal.phase() != Phase.LOST;
@@ -232,9 +199,9 @@ public final class ActiveLease {
 
     /** Releases a lock that a late renewal has extended. It has no holder any more, but its minimum hold may last. */
     private void releaseLostLock() {
-        Duration minHold = leaseState.remainingMinHold();
+        Duration minHold = state.remainingMinHold();
         if (minHold.isZero()) {
-            services.undoQueue().addGrant(slot, request);
+            context.undoQueue().addGrant(slot, request);
         } else {
             releaser.releaseLater(this, minHold);
         }
@@ -242,11 +209,11 @@ public final class ActiveLease {
 
     /** Ends the lease, because a renewal did not find it in the store. */
     void notFound(Ownership found) {
-        report(leaseState.loseAsNotFound(found));
+        report(state.loseAsNotFound(found));
     }
 
     public void lose(LossCause cause) {
-        report(leaseState.lose(cause));
+        report(state.lose(cause));
     }
 
     private void report(Optional<LeaseState.Loss> loss) {
@@ -257,17 +224,27 @@ public final class ActiveLease {
         // The event comes first, because a closing manager ends the threads of its listeners after the last lease.
         eventPublisher.lost(slot.lockName(), cause, loss.get().heldNanos(), id);
         releaser.leaseEnded(this);
-        loss.get().callbacks().run();
-        services.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
+        loss.get().actions().forEach(action -> runLossAction(action, cause));
+        context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
     }
 
     void onLost(Consumer<? super LossCause> action) {
-        leaseState.addLossAction(action).ifPresent(cause -> lossCallbacks.run(action, cause));
+        state.addLossAction(action).ifPresent(cause -> runLossAction(action, cause));
+    }
+
+    private void runLossAction(Consumer<? super LossCause> action, LossCause cause) {
+        context.callbackPool().execute(() -> {
+            try {
+                action.accept(cause);
+            } catch (RuntimeException | Error e) {
+                SafeLog.log(Level.WARNING, () -> "a loss action of lock '" + slot.lockName() + "' failed", e);
+            }
+        });
     }
 
     void end() {
         loseIfExpired();
-        leaseState.end();
+        state.end();
     }
 
     /**
@@ -284,7 +261,7 @@ public final class ActiveLease {
     /** Releases the lease. The lock stays taken until its minimum hold is over. */
     CompletableFuture<ReleaseOutcome> release(RequestSender sender) {
         end();
-        leaseState.postponeRelease().ifPresent(this::releaseAfterMinHold);
+        state.postponeRelease().ifPresent(this::releaseAfterMinHold);
         return releaseNow(sender);
     }
 
@@ -299,13 +276,13 @@ public final class ActiveLease {
     }
 
     private CompletableFuture<ReleaseOutcome> unlessKnown(Supplier<CompletableFuture<ReleaseOutcome>> release) {
-        return leaseState.knownOutcome().map(CompletableFuture::completedFuture).orElseGet(release);
+        return state.knownOutcome().map(CompletableFuture::completedFuture).orElseGet(release);
     }
 
     /** Publishes the event about a release, once for each outcome. */
     public void publishReleased(ReleaseOutcome outcome) {
-        if (leaseState.startPublishing(outcome)) {
-            eventPublisher.released(slot.lockName(), outcome, leaseState.heldNanos(), id);
+        if (state.startPublishing(outcome)) {
+            eventPublisher.released(slot.lockName(), outcome, state.heldNanos(), id);
         }
     }
 
@@ -313,8 +290,7 @@ public final class ActiveLease {
         if (requestPermit.tryTake()) {
             return releaseWithPermit(sender);
         }
-        return sender.call(slot, () -> Uninterruptibles.call(() -> requestPermit.take(services.answerWithin()))
-                        .orElse(false))
+        return sender.call(slot, () -> requestPermit.take(context.answerWithin()))
                 .thenCompose(hasPermit -> hasPermit
                         ? releaseWithPermit(sender)
                         : CompletableFuture.completedFuture(releaseInBackground()));
@@ -326,23 +302,25 @@ public final class ActiveLease {
     }
 
     private CompletableFuture<ReleaseOutcome> sendRelease(RequestSender sender) {
-        boolean isValid = lossCause().isEmpty() && remainingNanos() > 0;
-        boolean mayBeSecondAnswer = isValid && services.mayResend();
-        return Futures.started(() -> Uninterruptibles.call(() -> releaser.release(this, sender))
-                        .orElseThrow())
+        boolean isValid = state.lossCause().isEmpty() && state.remainingNanos() > 0;
+        // A client that sends a request twice may report the second release, which does not find the lease.
+        boolean mayBeSecondAnswer =
+                isValid && context.feature(ResendingClient.class).isPresent();
+        return Futures.started(() ->
+                        Interrupts.defer(() -> releaser.release(this, sender)).orElseThrow())
                 .handle((found, failure) -> {
                     if (failure != null) {
                         return releaseFailed(failure);
                     }
                     return found != Ownership.HELD && mayBeSecondAnswer
-                            ? leaseState.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN)
+                            ? state.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN)
                             : releaseAnswered(found);
                 });
     }
 
     private ReleaseOutcome releaseFailed(Throwable failure) {
         ReleaseOutcome outcome = releaseInBackground();
-        services.warnings()
+        context.warnings()
                 .failed(
                         "release",
                         "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
@@ -351,12 +329,12 @@ public final class ActiveLease {
     }
 
     private ReleaseOutcome releaseAnswered(Ownership found) {
-        services.warnings().answered();
+        context.warnings().answered();
         if (found == Ownership.HELD) {
-            leaseState.released();
+            state.released();
             return ReleaseOutcome.RELEASED;
         }
-        leaseState.releasedAsNotFound(found);
+        state.releasedAsNotFound(found);
         return ReleaseOutcome.NOT_HELD;
     }
 
@@ -365,13 +343,13 @@ public final class ActiveLease {
      * releasing the same owner token and does not know the next owner.
      */
     public boolean canBeHandedOver() {
-        return leaseState.phase() == Phase.ENDED && leaseState.releaseOutcome().isEmpty();
+        return state.phase() == Phase.ENDED && state.releaseOutcome().isEmpty();
     }
 
     private ReleaseOutcome releaseInBackground() {
-        Optional<ReleaseOutcome> known = leaseState.releaseUnknown();
+        Optional<ReleaseOutcome> known = state.releaseUnknown();
         if (known.isEmpty()) {
-            services.undoQueue().addGrant(slot, request);
+            context.undoQueue().addGrant(slot, request);
         }
         return known.orElse(ReleaseOutcome.UNKNOWN);
     }

@@ -2,7 +2,8 @@
 package io.polylock.internal.lease;
 
 import io.polylock.ReleaseOutcome;
-import io.polylock.internal.common.Slot;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.request.RequestSender;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
@@ -12,43 +13,42 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/**
- * Releases leases without blocking the caller. It has its own limiter, so that releases never wait behind acquire requests.
- * Thread-safe.
- *
- * @param limiter its threads must not drop a task when the manager closes, because a future would never complete
- */
-public record AsyncReleases(
-        RequestSender sender, ServerLimiters limiter, LockClock.Workers workers, Duration answerWithin) {
+/** Releases leases without blocking the caller. Thread-safe. */
+public final class AsyncReleases {
+
+    private AsyncReleases() {}
 
     /**
-     * Starts a release on a thread of the manager.
+     * Ends a lease, and starts its release on a thread of the manager.
      *
      * @return completes on any thread; with an unknown outcome if the release has not started within the time limit of a request, or not
      *     ended within three, and it then continues
      */
-    CompletableFuture<ReleaseOutcome> start(
-            Slot slot, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+    static CompletableFuture<ReleaseOutcome> start(
+            ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        lease.end();
+        EngineContext context = lease.context();
         CompletableFuture<ReleaseOutcome> outcome = new CompletableFuture<>();
         AtomicBoolean started = new AtomicBoolean();
         Runnable giveUp = () -> outcome.complete(ReleaseOutcome.UNKNOWN);
-        unlessDone(outcome, answerWithin, () -> {
+        unlessDone(outcome, context.workers(), context.answerWithin(), () -> {
             if (started.get()) {
-                unlessDone(outcome, answerWithin.multipliedBy(2), giveUp);
+                unlessDone(outcome, context.workers(), context.answerWithin().multipliedBy(2), giveUp);
             } else {
                 giveUp.run();
             }
         });
-        limiter.execute(slot, () -> {
+        context.releaseLimiter().execute(lease.slot(), () -> {
             started.set(true);
-            return Futures.started(() -> release.apply(sender))
+            return Futures.started(() -> release.apply(context.asyncSender()))
                     .exceptionally(failure -> ReleaseOutcome.UNKNOWN)
                     .thenAccept(outcome::complete);
         });
         return outcome;
     }
 
-    private void unlessDone(CompletableFuture<?> outcome, Duration delay, Runnable action) {
+    private static void unlessDone(
+            CompletableFuture<?> outcome, LockClock.Workers workers, Duration delay, Runnable action) {
         try {
             LockClock.Scheduled timer = workers.after(delay, action);
             CompletableFuture<?> unused = outcome.whenComplete((value, failure) -> timer.cancel());

@@ -4,9 +4,8 @@ package io.polylock.internal.lease;
 import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
-import io.polylock.internal.concurrent.Uninterruptibles;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -14,12 +13,12 @@ import java.time.Duration;
 import java.util.List;
 
 /** Renews a lease on the calling thread and gives it other options. Thread-safe. */
-public record LeaseExtender(
-        EngineSettings engineSettings, LeaseServices leaseServices, RenewalScheduler renewalScheduler) {
+public record LeaseExtender(EngineContext context, RenewalScheduler renewalScheduler) {
 
     public void extend(Lease lease, LockName name, LockOptions options) {
+        options.checkTogether(context.settings());
         if (!(lease instanceof LeaseHandle handle)
-                || !handle.activeLease().services().equals(leaseServices)
+                || !handle.activeLease().context().equals(context)
                 || !handle.lockName().equals(name.value())) {
             throw new IllegalArgumentException(
                     "lock '" + name + "' cannot extend the " + lease + ": use a lock of the same manager and name");
@@ -44,8 +43,7 @@ public record LeaseExtender(
     }
 
     private void renewWithPermit(ActiveLease lease, LockOptions options) {
-        if (!Uninterruptibles.call(() -> lease.requestPermit().take(leaseServices.answerWithin()))
-                .orElse(false)) {
+        if (!lease.requestPermit().take(context.answerWithin())) {
             throw new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + lease.slot().lockName()
@@ -53,9 +51,9 @@ public record LeaseExtender(
         }
         try {
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit(lease));
-            Validity validity = Validity.startingNow(leaseServices.clock(), request.ttl(), engineSettings);
+            Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
             lease.extensionSent(request);
-            Ownership found = leaseServices.sender().store().renew(request);
+            Ownership found = context.store().renew(request);
             if (found == Ownership.HELD) {
                 lease.extended(options, validity);
             } else {
@@ -68,7 +66,7 @@ public record LeaseExtender(
 
     /** Leaves time for a renewal after a lost answer. */
     private Duration timeLimit(ActiveLease lease) {
-        return Duration.ofNanos(
-                Math.max(1, Math.min(leaseServices.answerWithin().toNanos(), lease.remainingNanos() / 2)));
+        return Duration.ofNanos(Math.max(
+                1, Math.min(context.answerWithin().toNanos(), lease.state().remainingNanos() / 2)));
     }
 }

@@ -68,7 +68,7 @@ public final class LeaseHandle implements Lease {
 
     @Override
     public Duration remaining() {
-        return lease.remaining();
+        return lease.state().remaining();
     }
 
     @Override
@@ -79,12 +79,12 @@ public final class LeaseHandle implements Lease {
     }
 
     public Optional<LossCause> lossCause() {
-        return lease.lossCause();
+        return lease.state().lossCause();
     }
 
     /** The time until a third of the TTL is left of the validity. Zero or less if that is over or the lease is not held. */
     public Duration untilLastThird() {
-        return isHeld() ? lease.remainingValidity().minus(lease.ttl().dividedBy(3)) : Duration.ZERO;
+        return isHeld() ? lease.state().remainingValidity().minus(lease.ttl().dividedBy(3)) : Duration.ZERO;
     }
 
     /** Ends the lease and its renewals while its holder may still work. The store keeps the lock until the TTL ends. */
@@ -101,17 +101,12 @@ public final class LeaseHandle implements Lease {
         lease.bindTo(thread);
     }
 
-    /** Ends the lease and its renewals without a request. A release must follow. */
-    public void end() {
-        lease.end();
-    }
-
     /**
      * Returns whether the lease has ended for good. After the machine slept, a lease is neither held nor lost until the
      * store has renewed it.
      */
     public boolean isLost() {
-        return lease.phase() != LeaseState.Phase.HELD || lease.remainingNanos() <= 0;
+        return lease.state().phase() != LeaseState.Phase.HELD || lease.state().remainingNanos() <= 0;
     }
 
     /**
@@ -128,7 +123,7 @@ public final class LeaseHandle implements Lease {
 
     @Override
     public ReleaseOutcome release() {
-        return Futures.resultOf(lease.release(lease.services().sender()));
+        return Futures.resultOf(lease.release(lease.context().blockingSender()));
     }
 
     @Override
@@ -136,26 +131,24 @@ public final class LeaseHandle implements Lease {
         return startRelease()
                 .thenApplyAsync(
                         outcome -> outcome,
-                        new CallerLoader().on(lease.services().futureCompleter()));
+                        new CallerLoader().on(lease.context().futureCompleter()));
     }
 
     /** Ends the lease, and releases it on a thread of the manager. The future completes on a thread that must not block. */
     public CompletableFuture<ReleaseOutcome> startRelease() {
-        lease.end();
-        return lease.services().asyncReleases().start(lease.slot(), lease::release);
+        return AsyncReleases.start(lease, lease::release);
     }
 
     /** Does the same without the minimum hold, as {@link #releaseUnused}. */
     public CompletableFuture<ReleaseOutcome> startReleaseOfUnused() {
-        lease.end();
-        return lease.services().asyncReleases().start(lease.slot(), lease::releaseNow);
+        return AsyncReleases.start(lease, lease::releaseNow);
     }
 
     /**
      * Releases a lease that the application never got. Does not keep its lock for the minimum hold, because no work ran.
      */
     public ReleaseOutcome releaseUnused() {
-        return Futures.resultOf(lease.releaseNow(lease.services().sender()));
+        return Futures.resultOf(lease.releaseNow(lease.context().blockingSender()));
     }
 
     @Override
@@ -171,7 +164,7 @@ public final class LeaseHandle implements Lease {
      */
     public void throwIfLost() {
         if (closed.compareAndSet(false, true)) {
-            lease.lossCause().ifPresent(cause -> {
+            lease.state().lossCause().ifPresent(cause -> {
                 throw new LeaseLostException(lockName(), cause);
             });
         }
@@ -179,6 +172,7 @@ public final class LeaseHandle implements Lease {
 
     @Override
     public String toString() {
-        return (lease.slot().isRead() ? "read " : "") + "lease on lock '" + lockName() + "' " + lease.phase();
+        return (lease.slot().isRead() ? "read " : "") + "lease on lock '" + lockName() + "' "
+                + lease.state().phase();
     }
 }

@@ -3,8 +3,8 @@ package io.polylock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.common.EngineSettings;
-import io.polylock.spi.LockClock;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.request.Store;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
-public final class LeaseRenewer {
+public record LeaseRenewer(EngineContext context) {
 
     /** A long time limit is at most this many times the usual one, because its request occupies a connection. */
     private static final int LONG_PER_USUAL = 15;
@@ -29,11 +29,6 @@ public final class LeaseRenewer {
         USUAL
     }
 
-    private final Store store;
-    private final LockClock clock;
-    private final EngineSettings engineSettings;
-    private final Duration answerWithin;
-
     /**
      * The results of one call. A lease that is over is in neither list.
      *
@@ -45,46 +40,28 @@ public final class LeaseRenewer {
 
     private record Renewal(ActiveLease lease, LockRequest request, Validity validity, int share) {}
 
-    public LeaseRenewer(Store store, LockClock clock, EngineSettings engineSettings, Duration answerWithin) {
-        this.store = store;
-        this.clock = clock;
-        this.engineSettings = engineSettings;
-        this.answerWithin = answerWithin;
-    }
-
-    String serverOf(ActiveLease lease) {
-        return store.serverOf(lease.request().name());
-    }
-
-    boolean isSeparate(ActiveLease lease) {
-        return store.isSeparate(lease.slot().mode());
-    }
-
     /** The number of leases like this one that may share a request. */
     int maxBatch(ActiveLease lease) {
-        return store.batchRenewal(lease.slot().mode()).isPresent()
-                ? engineSettings.renewal().maxBatch()
+        return context.store().batchRenewal(lease.slot().mode()).isPresent()
+                ? context.settings().renewal().maxBatch()
                 : 1;
     }
 
     long intervalNanos(ActiveLease lease) {
-        return lease.ttl().toNanos() / engineSettings.renewal().perTtl();
-    }
-
-    /** The usual time limit of a renewal with a long TTL. */
-    long longestTimeLimitNanos() {
-        return answerWithin.toNanos();
+        return lease.ttl().toNanos() / context.settings().renewal().perTtl();
     }
 
     /** The usual time limit of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */
     long timeLimitNanos(ActiveLease lease) {
-        return Math.min(lease.remainingNanos(), Math.min(intervalNanos(lease), longestTimeLimitNanos()));
+        return Math.min(
+                lease.state().remainingNanos(),
+                Math.min(intervalNanos(lease), context.answerWithin().toNanos()));
     }
 
     /** Leaves the end of the validity to another attempt, because the pool of the backend may have only one connection. */
     long longTimeLimitNanos(ActiveLease lease) {
-        long remaining = lease.remainingNanos();
-        long usual = longestTimeLimitNanos();
+        long remaining = lease.state().remainingNanos();
+        long usual = context.answerWithin().toNanos();
         return Math.min(remaining - Math.min(remaining / 4, 2 * usual), LONG_PER_USUAL * usual);
     }
 
@@ -102,7 +79,7 @@ public final class LeaseRenewer {
     /** Shares the permit of a lease for a renewal. Ends that at once if the lease is over, because its release may wait for it. */
     private Optional<Renewal> prepare(ActiveLease lease, TimeLimit timeLimit) {
         long usual = timeLimitNanos(lease);
-        OptionalInt share = usual > 0 && lease.phase() == LeaseState.Phase.HELD
+        OptionalInt share = usual > 0 && lease.state().phase() == LeaseState.Phase.HELD
                 ? lease.requestPermit().tryShare(usual)
                 : OptionalInt.empty();
         if (share.isEmpty()) {
@@ -110,11 +87,11 @@ public final class LeaseRenewer {
         }
         Optional<Renewal> renewal = Optional.empty();
         try {
-            if (lease.phase() == LeaseState.Phase.HELD) {
+            if (lease.state().phase() == LeaseState.Phase.HELD) {
                 long nanos = timeLimit == TimeLimit.LONG ? Math.max(usual, longTimeLimitNanos(lease)) : usual;
                 LockRequest request = lease.renewalRequest(Duration.ofNanos(nanos));
-                Validity validity = Validity.startingNow(clock, request.ttl(), engineSettings);
-                lease.renewalSent();
+                Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
+                lease.state().renewalSent();
                 renewal = Optional.of(new Renewal(lease, request, validity, share.getAsInt()));
             }
             return renewal;
@@ -137,17 +114,21 @@ public final class LeaseRenewer {
                             Outcome.UNKNOWN,
                             "the backend gave " + results.size() + " results for " + renewals.size() + " renewals"));
         } catch (RuntimeException | Error e) {
-            return allFailed(renewals, asBackendException(e));
+            return allFailed(renewals, Store.failureOf(e, Outcome.UNKNOWN, "a renewal"));
         }
     }
 
     private List<RenewResult> sendRequests(List<Renewal> renewals) {
         List<LockRequest> requests = renewals.stream().map(Renewal::request).toList();
         if (requests.size() > 1) {
-            return store.batchRenewal(requests.get(0).mode()).orElseThrow().renewAll(requests);
+            return context.store()
+                    .batchRenewal(requests.get(0).mode())
+                    .orElseThrow()
+                    .renewAll(requests);
         }
         return requests.stream()
-                .<RenewResult>map(request -> new RenewResult.Answered(store.renew(request)))
+                .<RenewResult>map(
+                        request -> new RenewResult.Answered(context.store().renew(request)))
                 .toList();
     }
 
@@ -167,7 +148,7 @@ public final class LeaseRenewer {
                 }
             } catch (RuntimeException | Error e) {
                 failed.add(lease);
-                failure = failure.or(() -> Optional.of(asBackendException(e)));
+                failure = failure.or(() -> Optional.of(Store.failureOf(e, Outcome.UNKNOWN, "a renewal")));
             }
         }
         return new Report(renewed, failed, failure);
@@ -186,11 +167,5 @@ public final class LeaseRenewer {
             throw failed.failure();
         }
         return ((RenewResult.Answered) result).ownership();
-    }
-
-    private static LockBackendException asBackendException(Throwable failure) {
-        return failure instanceof LockBackendException known
-                ? known
-                : new LockBackendException(Outcome.UNKNOWN, "the backend failed during a renewal", failure);
     }
 }

@@ -7,6 +7,8 @@ import io.polylock.internal.common.LockOptions;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -16,7 +18,7 @@ import java.util.function.Supplier;
  * lease that change. Nothing inside it blocks or calls the application, but it plans timers there.
  * {@code docs/architecture.md} has the order of the monitors.
  */
-final class LeaseState {
+public final class LeaseState {
 
     enum Phase {
         HELD,
@@ -27,9 +29,9 @@ final class LeaseState {
     /**
      * A loss that must be reported.
      *
-     * @param callbacks runs the loss actions of the holder
+     * @param actions the loss actions of the holder, which must not run inside a monitor
      */
-    record Loss(LossCause cause, long heldNanos, Runnable callbacks) {}
+    record Loss(LossCause cause, long heldNanos, List<Consumer<? super LossCause>> actions) {}
 
     /**
      * The effect of a renewal that the store has confirmed.
@@ -42,7 +44,7 @@ final class LeaseState {
     record Renewal(Phase phase, Duration ttl, long marginNanos, Optional<Loss> loss) {}
 
     private final LeaseExpiry leaseExpiry;
-    private final LossCallbacks lossCallbacks;
+    private final List<Consumer<? super LossCause>> lossActions = new ArrayList<>();
     private Phase phase = Phase.HELD;
     private Optional<LossCause> lossCause = Optional.empty();
     private Optional<ReleaseOutcome> releaseOutcome = Optional.empty();
@@ -51,9 +53,8 @@ final class LeaseState {
     private LockClock.Scheduled expiryCheck = () -> {};
     private LockClock.Scheduled nextRenewal = () -> {};
 
-    LeaseState(LeaseExpiry leaseExpiry, LossCallbacks lossCallbacks) {
+    LeaseState(LeaseExpiry leaseExpiry) {
         this.leaseExpiry = leaseExpiry;
-        this.lossCallbacks = lossCallbacks;
     }
 
     synchronized Phase phase() {
@@ -73,7 +74,7 @@ final class LeaseState {
     }
 
     /** The time for which the holder may rely on the lease. */
-    synchronized Duration remaining() {
+    public synchronized Duration remaining() {
         return phase == Phase.HELD ? leaseExpiry.remaining() : Duration.ZERO;
     }
 
@@ -112,7 +113,7 @@ final class LeaseState {
     }
 
     /** The outcome of the last release; empty if there was none. */
-    synchronized Optional<ReleaseOutcome> releaseOutcome() {
+    public synchronized Optional<ReleaseOutcome> releaseOutcome() {
         return releaseOutcome;
     }
 
@@ -135,7 +136,7 @@ final class LeaseState {
     /** Registers a loss action while the lease is held. Returns the cause if the lease is lost already. */
     synchronized Optional<LossCause> addLossAction(Consumer<? super LossCause> action) {
         if (phase == Phase.HELD) {
-            lossCallbacks.add(action);
+            lossActions.add(action);
         }
         return phase == Phase.LOST ? lossCause : Optional.empty();
     }
@@ -162,7 +163,6 @@ final class LeaseState {
     synchronized void end() {
         if (phase == Phase.HELD) {
             endAs(Phase.ENDED);
-            lossCallbacks.clear();
         }
     }
 
@@ -171,9 +171,10 @@ final class LeaseState {
         if (phase != Phase.HELD) {
             return Optional.empty();
         }
+        List<Consumer<? super LossCause>> actions = List.copyOf(lossActions);
         endAs(Phase.LOST);
         lossCause = Optional.of(cause);
-        return Optional.of(new Loss(cause, heldNanos, lossCallbacks.takeAll(cause)));
+        return Optional.of(new Loss(cause, heldNanos, actions));
     }
 
     synchronized Optional<Loss> loseIfExpired() {
@@ -191,6 +192,7 @@ final class LeaseState {
 
     private void endAs(Phase finalPhase) {
         phase = finalPhase;
+        lossActions.clear();
         heldNanos = leaseExpiry.heldNanos();
         expiryCheck.cancel();
         nextRenewal.cancel();

@@ -4,11 +4,11 @@ package io.polylock.internal.lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.EngineSettings;
-import io.polylock.internal.concurrent.SharedTimer;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseRenewer.TimeLimit;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -53,12 +53,8 @@ public final class RenewalScheduler {
      */
     private static final int SPLIT = 16;
 
-    private final LockClock clock;
-    private final LockClock.Workers workers;
-    private final SharedTimer sharedTimer;
-    private final EngineSettings engineSettings;
+    private final EngineContext context;
     private final LeaseRenewer leaseRenewer;
-    private final WarningLog warnings;
     private final long roundingOffset;
 
     /**
@@ -98,20 +94,11 @@ public final class RenewalScheduler {
         }
     }
 
-    public RenewalScheduler(
-            LockClock clock,
-            LockClock.Workers workers,
-            SharedTimer sharedTimer,
-            EngineSettings engineSettings,
-            LeaseRenewer leaseRenewer,
-            WarningLog warnings) {
-        this.clock = clock;
-        this.workers = workers;
-        this.sharedTimer = sharedTimer;
-        this.engineSettings = engineSettings;
-        this.leaseRenewer = leaseRenewer;
-        this.warnings = warnings;
-        this.roundingOffset = clock.random().nextLong(Duration.ofDays(1).toNanos());
+    public RenewalScheduler(EngineContext context) {
+        this.context = context;
+        this.leaseRenewer = new LeaseRenewer(context);
+        this.roundingOffset =
+                context.clock().random().nextLong(Duration.ofDays(1).toNanos());
     }
 
     /**
@@ -119,38 +106,36 @@ public final class RenewalScheduler {
      * it, as the validity does, so the renewal is due at once after a slow answer.
      */
     public void schedule(ActiveLease lease) {
-        int magnitude = magnitude(leaseRenewer.intervalNanos(lease));
-        scheduleWith(
-                lease, new BatchKey(lease.slot().mode(), magnitude, dueNanos(lease), leaseRenewer.maxBatch(lease)));
+        scheduleWith(lease, key(lease, dueNanos(lease), leaseRenewer.maxBatch(lease)));
+    }
+
+    private BatchKey key(ActiveLease lease, long dueNanos, int maxSize) {
+        return new BatchKey(lease.slot().mode(), magnitude(leaseRenewer.intervalNanos(lease)), dueNanos, maxSize);
     }
 
     private long dueNanos(ActiveLease lease) {
         long interval = leaseRenewer.intervalNanos(lease);
         long step = Math.max(1, (long)
-                (Long.highestOneBit(interval) * engineSettings.renewal().jitter()));
-        long latest = lease.validityStartNanos() + interval;
+                (Long.highestOneBit(interval) * context.settings().renewal().jitter()));
+        long latest = lease.state().validityStartNanos() + interval;
         return latest - Math.floorMod(latest - roundingOffset, step);
     }
 
     private boolean isDue(ActiveLease lease) {
-        return dueNanos(lease) - clock.nanoTime() <= 0;
+        return dueNanos(lease) - context.nanoTime() <= 0;
     }
 
     void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
-        long now = clock.nanoTime();
+        long now = context.nanoTime();
+        EngineSettings.Renewal settings = context.settings().renewal();
         for (ActiveLease lease : leases) {
-            long delay = Math.min(
-                    lease.ttl().toNanos() / engineSettings.renewal().retriesPerTtl(),
-                    engineSettings.renewal().maxRetryDelay().toNanos());
-            scheduleWith(
-                    lease,
-                    new BatchKey(
-                            lease.slot().mode(), magnitude(leaseRenewer.intervalNanos(lease)), now + delay, maxBatch));
+            Duration delay = Durations.min(lease.ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
+            scheduleWith(lease, key(lease, now + delay.toNanos(), maxBatch));
         }
     }
 
     private void scheduleWith(ActiveLease lease, BatchKey key) {
-        lease.scheduleRenewal(() -> addToBatch(lease, key));
+        lease.state().setNextRenewal(() -> addToBatch(lease, key));
     }
 
     private synchronized LockClock.Scheduled addToBatch(ActiveLease lease, BatchKey key) {
@@ -160,7 +145,7 @@ public final class RenewalScheduler {
     }
 
     private Set<ActiveLease> newBatch(BatchKey key) {
-        sharedTimer.after(Duration.ofNanos(key.dueNanos - clock.nanoTime()), () -> startBatch(key));
+        context.sharedTimer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key));
         return new LinkedHashSet<>();
     }
 
@@ -182,7 +167,7 @@ public final class RenewalScheduler {
                     Comparator.comparing(lease -> lease.request().name().value()));
         }
         for (ActiveLease lease : leasesByLock) {
-            byServer.computeIfAbsent(leaseRenewer.serverOf(lease), absent -> new ArrayList<>())
+            byServer.computeIfAbsent(context.store().serverOf(lease.request().name()), absent -> new ArrayList<>())
                     .add(lease);
         }
         byServer.forEach((server, due) -> {
@@ -196,18 +181,15 @@ public final class RenewalScheduler {
             scheduleNextAttempt(
                     byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()),
                     key.maxSize,
-                    lease -> Math.min(lease.remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease)));
-            byTimeLimit.forEach(
-                    (timeLimit, leases) -> startRequests(queue(server, key, leases.get(0), timeLimit), leases));
+                    lease -> Math.min(lease.state().remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease)));
+            byTimeLimit.forEach((timeLimit, leases) -> startRequests(queue(server, key, timeLimit), leases));
         });
     }
 
     /** Plans the attempt that follows if there is no answer in time. An answer replaces it. */
     private void scheduleNextAttempt(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> delay) {
         leases.stream().mapToLong(delay).min().ifPresent(nanos -> {
-            int magnitude = magnitude(leaseRenewer.intervalNanos(leases.get(0)));
-            BatchKey next = new BatchKey(
-                    leases.get(0).slot().mode(), magnitude, clock.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
+            BatchKey next = key(leases.get(0), context.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
             leases.forEach(lease -> scheduleWith(lease, next));
         });
     }
@@ -246,13 +228,13 @@ public final class RenewalScheduler {
      * with a long time limit, must not delay the renewal of another lease, which could expire in the meantime. Nor must the many
      * single requests of a backend that serves its readers separately.
      */
-    private synchronized RenewalQueue queue(String server, BatchKey key, ActiveLease lease, TimeLimit timeLimit) {
-        int magnitude = Math.min(key.intervalMagnitude, magnitude(leaseRenewer.longestTimeLimitNanos()));
+    private synchronized RenewalQueue queue(String server, BatchKey key, TimeLimit timeLimit) {
+        int magnitude =
+                Math.min(key.intervalMagnitude, magnitude(context.answerWithin().toNanos()));
         String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
-                + (leaseRenewer.isSeparate(lease) ? "separate-" : "") + magnitude;
-        Executor threads = pools.computeIfAbsent(
-                List.of(server, name),
-                absent -> workers.lane(name, engineSettings.threads().renewals()));
+                + (context.store().isSeparate(key.mode) ? "separate-" : "") + magnitude;
+        Executor threads = pools.computeIfAbsent(List.of(server, name), absent -> context.workers()
+                .lane(name, context.settings().threads().renewals()));
         return queues.computeIfAbsent(
                 List.of(server, name, key.mode, key.intervalMagnitude, key.maxSize),
                 absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new ArrayDeque<>()));
@@ -274,12 +256,14 @@ public final class RenewalScheduler {
             }
             stopAwaiting(List.of(lease), queue);
             if (lease.isAbandoned()) {
-                lease.scheduleRenewal(() -> () -> {});
-                warnings.warn(
-                        "abandoned",
-                        "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
-                                + " application has no reference to it; close every lease, and unlock a Lock"
-                                + " before its thread ends");
+                lease.state().setNextRenewal(() -> () -> {});
+                context.warnings()
+                        .warn(
+                                "abandoned",
+                                "the lease on lock '" + lease.slot().lockName()
+                                        + "' is not renewed any more, because the"
+                                        + " application has no reference to it; close every lease, and unlock a Lock"
+                                        + " before its thread ends");
             } else if (usual > 0) {
                 schedule(lease); // another request has renewed it meanwhile
             }
@@ -305,7 +289,9 @@ public final class RenewalScheduler {
                 scheduleNextAttempt(
                         leases,
                         queue.maxBatch(),
-                        lease -> Math.min(leaseRenewer.timeLimitNanos(lease), lease.remainingNanos() / 3));
+                        lease -> Math.min(
+                                leaseRenewer.timeLimitNanos(lease),
+                                lease.state().remainingNanos() / 3));
             }
             return leaseRenewer.renew(leases, queue.timeLimit());
         } finally {
@@ -325,10 +311,11 @@ public final class RenewalScheduler {
         }
         scheduleRetries(leases, maxBatch);
         String others = leases.size() == 1 ? "" : " and " + (leases.size() - 1) + " others";
-        warnings.failed(
-                "renewal",
-                "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
-                failure);
+        context.warnings()
+                .failed(
+                        "renewal",
+                        "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
+                        failure);
     }
 
     /** The exponent of the largest power of two that is not above a positive number. */

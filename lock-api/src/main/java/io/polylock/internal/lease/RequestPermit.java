@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
+import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,8 +51,12 @@ final class RequestPermit {
         return true;
     }
 
-    /** Waits for the permit. Returns false if it was not free in time. */
-    boolean take(Duration longest) throws InterruptedException {
+    /** Waits for the permit. Returns false if it was not free in time, or a new interrupt has ended the wait. */
+    boolean take(Duration longest) {
+        return Interrupts.defer(() -> await(longest)).orElse(false);
+    }
+
+    private boolean await(Duration longest) throws InterruptedException {
         long start = clock.nanoTime();
         LockClock.Pause pause = clock.newPause();
         synchronized (this) {

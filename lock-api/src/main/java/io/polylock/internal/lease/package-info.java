@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The leases of a manager: their state, their renewals and the undo of requests with an unknown outcome. Not exported.
+ * One lease while it lasts: its state, validity, renewals and extensions, and the outcome of its release. Not exported.
  */
 @NullMarked
 package io.polylock.internal.lease;

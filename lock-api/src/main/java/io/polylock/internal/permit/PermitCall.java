@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.permit;
 
-import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.acquire.AcquireSteps;
+import io.polylock.internal.acquire.CallContext;
 import io.polylock.internal.common.Slot;
+import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.request.RequestSender;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +27,7 @@ final class PermitCall implements AcquireSteps {
         WAITING
     }
 
-    private final PermitContext context;
+    private final CallContext calls;
     private final PermitQueues queues;
     private final Waiter waiter;
     private final List<Object> queueKey;
@@ -44,13 +45,13 @@ final class PermitCall implements AcquireSteps {
     private Optional<Throwable> failure = Optional.empty();
     private boolean left;
 
-    PermitCall(PermitContext context, PermitQueues queues, Waiter waiter, RequestSender sender) {
-        this.context = context;
+    PermitCall(CallContext calls, PermitQueues queues, Waiter waiter, RequestSender sender) {
+        this.calls = calls;
         this.queues = queues;
         this.waiter = waiter;
         this.queueKey = List.of(waiter.name(), waiter.options().asKey());
         this.search = new SlotSearch(
-                context, sender, waiter.name(), waiter.options(), waiter.recipient(), this::nanosForSearch);
+                calls, sender, waiter.name(), waiter.options(), waiter.origin().recipient(), this::nanosForSearch);
     }
 
     Waiter waiter() {
@@ -70,10 +71,8 @@ final class PermitCall implements AcquireSteps {
     @Override
     public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
         if (search.pendingAnswer().isEmpty()) {
-            context.slots().requireOpen();
-            if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted while waiting for lock '" + waiter.name() + "'");
-            }
+            calls.lifecycle().requireOpen();
+            Interrupts.check("while waiting for", waiter.name());
         }
         if (phase == Phase.NEW) {
             start();
@@ -92,7 +91,7 @@ final class PermitCall implements AcquireSteps {
             join(); // An asynchronous call may have waited for a place since the last time.
         }
         if (queued) {
-            context.eventPublisher().contended(waiter.name(), Optional.empty());
+            calls.engine().eventPublisher().contended(waiter.name(), Optional.empty());
         }
         phase = queued ? Phase.WAITING : Phase.SEARCHING;
         searchStartNanos = now();
@@ -104,8 +103,8 @@ final class PermitCall implements AcquireSteps {
         if (result instanceof AttemptResult.Acquired acquired) {
             return Optional.of(acquired.lease());
         }
-        if (result instanceof AttemptResult.Failed failed && failed.failure().outcome() == Outcome.REFUSED) {
-            throw failed.failure();
+        if (result instanceof AttemptResult.Failed failed) {
+            failed.throwIfRefused();
         }
         if (waiter.remainingNanos(now()) > 0) {
             queues.join(this, search);
@@ -116,7 +115,7 @@ final class PermitCall implements AcquireSteps {
 
     private long nanosForSearch() {
         long now = now();
-        long ofFirstAttempt = waiter.leastFirstTimeLimit().toNanos() - waiter.waitedNanos(now);
+        long ofFirstAttempt = waiter.origin().leastFirstTimeLimit().toNanos() - waiter.waitedNanos(now);
         return hasLeft() ? 0 : Math.max(waiter.remainingNanos(now), ofFirstAttempt);
     }
 
@@ -131,7 +130,7 @@ final class PermitCall implements AcquireSteps {
         if (untilFinalCheck <= 0 && !finalCheckDone) {
             finalCheckDone = true;
             if (queues.isFirst(this)) {
-                queues.slotWaiters(this).forEach(context.waitQueues()::askAgain);
+                queues.slotWaiters(this).forEach(calls.waitQueues()::askAgain);
             }
         }
         pauseTime = Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);
@@ -165,7 +164,7 @@ final class PermitCall implements AcquireSteps {
         }
         List<Duration> holderTtls = new ArrayList<>();
         for (Waiter slotWaiter : queues.slotWaiters(this)) {
-            RuntimeException reason = context.waitQueues().timeoutException(slotWaiter, waited);
+            RuntimeException reason = calls.waitQueues().timeoutException(slotWaiter, waited);
             if (!(reason instanceof LockTimeoutException taken)) {
                 return reason;
             }
@@ -229,6 +228,6 @@ final class PermitCall implements AcquireSteps {
     }
 
     private long now() {
-        return context.clock().nanoTime();
+        return calls.engine().nanoTime();
     }
 }

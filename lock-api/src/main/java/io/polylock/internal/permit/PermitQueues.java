@@ -2,14 +2,17 @@
 package io.polylock.internal.permit;
 
 import io.polylock.Lease;
+import io.polylock.internal.acquire.AcquireSteps;
+import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.async.AsyncAcquire;
+import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.queue.AcquireSteps;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.request.RequestSender;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +44,10 @@ public final class PermitQueues {
     /** A longer search has probably waited for a new connection. */
     private static final long LONGEST_ROUND_TRIP_NANOS = Duration.ofMillis(125).toNanos();
 
-    private final PermitContext context;
+    /** The wait for a slot has no deadline of its own: it is cancelled at the deadline of the last call. */
+    private static final Duration UNTIL_CANCELLED = Checks.LARGEST_TTL.multipliedBy(100);
+
+    private final CallContext callContext;
     private final Map<List<Object>, CallQueue> queues = new HashMap<>();
     private volatile long roundTripNanos;
 
@@ -66,12 +72,12 @@ public final class PermitQueues {
         }
     }
 
-    public PermitQueues(PermitContext context) {
-        this.context = context;
+    public PermitQueues(CallContext callContext) {
+        this.callContext = callContext;
     }
 
     public AcquireSteps newCall(Waiter waiter, RequestSender sender) {
-        return new PermitCall(context, this, waiter, sender);
+        return new PermitCall(callContext, this, waiter, sender);
     }
 
     void searchTook(long nanos) {
@@ -153,27 +159,30 @@ public final class PermitQueues {
     private final class SlotWait implements Recipient {
 
         private final CallQueue queue;
-        private final Slots.Wait inner;
+        private final AsyncAcquire inner;
         private volatile Optional<PermitCall> recipient = Optional.empty();
 
         SlotWait(CallQueue queue, Slot slot, Optional<AttemptResult> lastResult) {
             this.queue = queue;
-            this.inner = context.slots().newWait(slot, queue.options, Waiter.Origin.onBehalfOf(this, lastResult));
+            Waiter.Origin origin = Waiter.Origin.onBehalfOf(this, lastResult);
+            long now = callContext.engine().nanoTime();
+            this.inner = AsyncAcquire.ofSlot(
+                    callContext, wakeUp -> new Waiter(slot, queue.options, now, UNTIL_CANCELLED, wakeUp, origin));
         }
 
         void start() {
-            CompletableFuture<Lease> unused = inner.result().whenComplete((lease, failure) -> {
+            CompletableFuture<Lease> unused = inner.future().whenComplete((lease, failure) -> {
                 if (failure == null) {
                     deliver((LeaseHandle) lease);
-                } else if (!inner.result().isCancelled()) {
+                } else if (!inner.future().isCancelled()) {
                     fail(failure);
                 }
             });
-            inner.start().run();
+            inner.start();
         }
 
         void cancel() {
-            inner.result().cancel(false);
+            inner.future().cancel(false);
         }
 
         @Override
@@ -194,7 +203,9 @@ public final class PermitQueues {
             }
             next.ifPresent(SlotWait::start);
             unused.forEach(SlotWait::cancel);
-            return recipient.map(call -> call.waiter().recipient().claim()).orElse(OptionalLong.empty());
+            return recipient
+                    .map(call -> call.waiter().origin().recipient().claim())
+                    .orElse(OptionalLong.empty());
         }
 
         private void deliver(LeaseHandle lease) {

@@ -4,16 +4,20 @@ package io.polylock.internal.permit;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.PendingStep;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
-import io.polylock.internal.lease.RequestSender;
-import io.polylock.internal.lease.Store;
+import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.AttemptResult.Contended;
-import io.polylock.internal.queue.PendingAttempt;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.request.Store;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -39,7 +43,8 @@ import java.util.function.LongSupplier;
  */
 public final class SlotSearch {
 
-    private final PermitContext context;
+    private final CallContext calls;
+    private final EngineContext context;
     private final RequestSender sender;
     private final LockName name;
     private final LockOptions options;
@@ -52,7 +57,7 @@ public final class SlotSearch {
     private boolean isComplete; // guarded by this
     private volatile Slot next;
     private volatile boolean asking;
-    private Optional<PendingAttempt> pending = Optional.empty();
+    private Optional<PendingStep<AttemptResult>> pending = Optional.empty();
     private Contended contended = Contended.TAKEN;
     private Optional<AttemptResult> failure = Optional.empty();
     private Duration timeLimit = Duration.ZERO;
@@ -60,13 +65,14 @@ public final class SlotSearch {
 
     /** @param remainingNanos the time until the deadline; the first request is sent even if none is left */
     public SlotSearch(
-            PermitContext context,
+            CallContext calls,
             RequestSender sender,
             LockName name,
             LockOptions options,
             Recipient recipient,
             LongSupplier remainingNanos) {
-        this.context = context;
+        this.calls = calls;
+        this.context = calls.engine();
         this.sender = sender;
         this.name = name;
         this.options = options;
@@ -88,20 +94,18 @@ public final class SlotSearch {
     /** Sends the next request unless one is pending, and takes its answer if that has arrived. Returns empty until the search is over. */
     public Optional<AttemptResult> advance() throws InterruptedException {
         if (pending.isEmpty()) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException("interrupted before the request for lock '" + name + "'");
-            }
+            Interrupts.check("before the request for", name);
             if (!hasNext()) {
                 return Optional.of(exhausted());
             }
             pending = Optional.of(sendRequest());
         }
-        PendingAttempt attempt = pending.get();
+        PendingStep<AttemptResult> attempt = pending.get();
         if (!attempt.answer().isDone()) {
             return Optional.empty();
         }
         pending = Optional.empty();
-        AttemptResult result = attempt.result();
+        AttemptResult result = attempt.rest().run();
         if (result instanceof Contended) {
             asking = false;
             return hasNext() ? Optional.empty() : Optional.of(exhausted());
@@ -110,7 +114,7 @@ public final class SlotSearch {
     }
 
     public Optional<CompletableFuture<?>> pendingAnswer() {
-        return pending.map(PendingAttempt::answer);
+        return pending.map(PendingStep::answer);
     }
 
     public Slot nextSlot() {
@@ -124,9 +128,11 @@ public final class SlotSearch {
 
     /** Returns what the search knows about a permit: that it is taken, or that a failure kept the search from asking for it. */
     Optional<AttemptResult> resultOf(Slot slot) {
-        return taken.get(slot.permit())
-                ? Optional.of(new Contended(Optional.empty(), context.slots().obstacle(slot)))
-                : failure;
+        return taken.get(slot.permit()) ? Optional.of(takenSlot(slot)) : failure;
+    }
+
+    private Contended takenSlot(Slot slot) {
+        return new Contended(Optional.empty(), calls.attempt().obstacle(slot));
     }
 
     /** Thread-safe. */
@@ -166,23 +172,24 @@ public final class SlotSearch {
     }
 
     private boolean isOwnPermit(Slot slot) {
-        return options.hasPermits() && context.waitQueues().isHeldByThisManager(slot.storedName());
+        return options.hasPermits() && calls.waitQueues().isHeldByThisManager(slot.storedName());
     }
 
-    private PendingAttempt sendRequest() {
-        context.slots().requireOpen();
-        sentNanos = context.clock().nanoTime();
+    private PendingStep<AttemptResult> sendRequest() {
+        calls.lifecycle().requireOpen();
+        sentNanos = context.nanoTime();
         timeLimit = Duration.ofNanos(Math.max(
                 1, Math.min(remainingNanos.getAsLong(), context.answerWithin().toNanos())));
         List<Slot> toProbe = taken.isEmpty() || probed.get(next.permit()) ? List.of() : slotsToProbe();
         return toProbe.size() < 2 ? ask(next) : probe(toProbe);
     }
 
-    private PendingAttempt ask(Slot slot) {
+    private PendingStep<AttemptResult> ask(Slot slot) {
         asking = true;
-        PendingAttempt attempt = context.slots().ask(sender, slot, options, timeLimit, recipient);
-        return new PendingAttempt(attempt.answer(), () -> {
-            AttemptResult result = attempt.result();
+        PendingStep<AttemptResult> attempt =
+                calls.attempt().start(sender, slot, options, timeLimit, AttemptContext.firstAsk(recipient));
+        return new PendingStep<>(attempt.answer(), () -> {
+            AttemptResult result = attempt.rest().run();
             if (result instanceof Contended answer) {
                 missed(slot, answer);
             }
@@ -204,23 +211,25 @@ public final class SlotSearch {
                 .toList();
     }
 
-    private PendingAttempt probe(List<Slot> slots) {
+    private PendingStep<AttemptResult> probe(List<Slot> slots) {
         slots.forEach(slot -> probed.set(slot.permit()));
         long endNanos = sentNanos + timeLimit.toNanos();
         CompletableFuture<List<RenewResult>> answer = sender.call(next, () -> sendProbe(slots, endNanos));
-        return new PendingAttempt(answer, () -> {
+        return new PendingStep<>(answer, () -> {
             try {
                 skipOwned(slots, Futures.resultOf(answer));
                 return contended;
             } catch (RuntimeException e) {
-                return new AttemptResult.Failed(probeFailure(e));
+                Interrupts.checkAfter(e, name);
+                return new AttemptResult.Failed(
+                        Store.failureOf(e, Outcome.NOT_APPLIED, "the request for lock '" + name + "'"));
             }
         });
     }
 
     /** The wait for a request thread counts towards the time limit. */
     private List<RenewResult> sendProbe(List<Slot> slots, long endNanos) {
-        Duration rest = Duration.ofNanos(endNanos - context.clock().nanoTime());
+        Duration rest = Duration.ofNanos(endNanos - context.nanoTime());
         if (rest.isNegative() || rest.isZero()) {
             throw new LockBackendException(
                     Outcome.NOT_APPLIED,
@@ -237,24 +246,9 @@ public final class SlotSearch {
         for (int i = 0; i < slots.size(); i++) {
             if (results.get(i) instanceof RenewResult.Answered answered
                     && answered.ownership() == Ownership.OTHER_OWNER) {
-                missed(
-                        slots.get(i),
-                        new Contended(Optional.empty(), context.slots().obstacle(slots.get(i))));
+                missed(slots.get(i), takenSlot(slots.get(i)));
             }
         }
-    }
-
-    private LockBackendException probeFailure(RuntimeException e) throws InterruptedException {
-        if (Thread.interrupted()) {
-            InterruptedException interrupted =
-                    new InterruptedException("interrupted during the request for lock '" + name + "'");
-            interrupted.addSuppressed(e);
-            throw interrupted;
-        }
-        return e instanceof LockBackendException known
-                ? known
-                : new LockBackendException(
-                        Outcome.NOT_APPLIED, "the backend failed during the request for lock '" + name + "'", e);
     }
 
     private synchronized void missed(Slot slot, Contended answer) {
@@ -274,12 +268,7 @@ public final class SlotSearch {
     }
 
     private synchronized AttemptResult failed(AttemptResult.Failed failed) {
-        if (TimeoutReason.wasCutShort(
-                timeLimit, context.answerWithin(), context.clock().nanoTime() - sentNanos)) {
-            timeoutReason.failedCutShort(failed.failure());
-        } else {
-            timeoutReason.failed(failed.failure());
-        }
+        timeoutReason.failed(failed.after(context.nanoTime() - sentNanos, timeLimit, context.answerWithin()));
         failure = Optional.of(failed);
         asking = false;
         return failed;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Permits: a lock with several holders, made of one exclusive lock for each permit. Not exported. */
+/**
+ * Permits: a lock with several holders, made of one exclusive lock for each permit. The search for a free one and the order of the
+ * waiting calls belong here. Not exported.
+ */
 @NullMarked
 package io.polylock.internal.permit;
 

@@ -11,4 +11,10 @@ import io.polylock.internal.lease.HandoverSeries;
  * @param wokenBy the reason why the request is sent now
  * @param handoverSeries the series of hand-overs that the new lease would continue
  */
-public record AttemptContext(Recipient recipient, WokenBy wokenBy, HandoverSeries handoverSeries) {}
+public record AttemptContext(Recipient recipient, WokenBy wokenBy, HandoverSeries handoverSeries) {
+
+    /** A request that no earlier answer or lease has caused. */
+    public static AttemptContext firstAsk(Recipient recipient) {
+        return new AttemptContext(recipient, WokenBy.FIRST_ASK, HandoverSeries.NONE);
+    }
+}

@@ -2,6 +2,7 @@
 package io.polylock.internal.queue;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.lease.LeaseHandle;
 import java.time.Duration;
 import java.util.Comparator;
@@ -43,5 +44,30 @@ public sealed interface AttemptResult {
     }
 
     /** The request failed. If the store may have granted the lock, an undo has started. */
-    record Failed(LockBackendException failure) implements AttemptResult {}
+    record Failed(LockBackendException failure, Evidence evidence) implements AttemptResult {
+
+        /** What a failure says about the store. */
+        public enum Evidence {
+            STRONG,
+            /** The request had less time than usual, because its wait ended, and used it up. */
+            WEAK
+        }
+
+        public Failed(LockBackendException failure) {
+            this(failure, Evidence.STRONG);
+        }
+
+        /** Judges the failure by the time that its request took. */
+        public Failed after(long tookNanos, Duration timeLimit, Duration usualTimeLimit) {
+            boolean wasCutShort = timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
+            return wasCutShort ? new Failed(failure, Evidence.WEAK) : this;
+        }
+
+        /** A refusal ends a wait, because a further request would be refused too. */
+        public void throwIfRefused() {
+            if (failure.outcome() == Outcome.REFUSED) {
+                throw failure;
+            }
+        }
+    }
 }

@@ -33,7 +33,7 @@ final class HeadSchedule {
     /** Without release signals, a series of hand-overs lasts this many times longer than the pause after it. */
     private static final int SERIES_PER_PAUSE = 5;
 
-    private enum Signals {
+    enum Signals {
         /** The store has no release signals or refuses the subscription. */
         UNAVAILABLE,
         /** There is no subscription, and none was needed so far. */
@@ -344,13 +344,9 @@ final class HeadSchedule {
         }
     }
 
-    /** The subscription failed. The next contended answer starts another one. */
-    void subscriptionFailed() {
-        signals = Signals.FAILED;
-    }
-
-    void signalsUnavailable() {
-        signals = Signals.UNAVAILABLE;
+    /** There is no subscription. If it has only failed, the next contended answer starts another one. */
+    void notSubscribed(Signals why) {
+        signals = why;
     }
 
     private void subscribeIfNeeded() {

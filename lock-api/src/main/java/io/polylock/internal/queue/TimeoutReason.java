@@ -32,11 +32,6 @@ public final class TimeoutReason {
     private Optional<LockBackendException> failure = Optional.empty();
     private boolean failureCutShort;
 
-    /** Returns whether a failed request had less time than usual and used it up. */
-    public static boolean wasCutShort(Duration timeLimit, Duration usualTimeLimit, long tookNanos) {
-        return timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
-    }
-
     public void contended(AttemptResult.Contended answer) {
         seenHeld = true;
         freeIn = answer.freeIn();
@@ -44,16 +39,12 @@ public final class TimeoutReason {
         failure = Optional.empty();
     }
 
-    public void failed(LockBackendException problem) {
-        failure = Optional.of(problem);
-        failureCutShort = false;
-    }
-
-    /** A request failed that had less time than usual, because its wait ended. That says little about the store. */
-    public void failedCutShort(LockBackendException problem) {
-        if (failure.isEmpty() || failureCutShort) {
-            failure = Optional.of(problem);
-            failureCutShort = true;
+    /** A request that was cut short does not replace a failure that says more about the store. */
+    public void failed(AttemptResult.Failed failed) {
+        boolean wasCutShort = failed.evidence() == AttemptResult.Failed.Evidence.WEAK;
+        if (!wasCutShort || failure.isEmpty() || failureCutShort) {
+            failure = Optional.of(failed.failure());
+            failureCutShort = wasCutShort;
         }
     }
 
@@ -98,7 +89,8 @@ public final class TimeoutReason {
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
     public RuntimeException exception(Waiter waiter, Duration waited, long grantsAhead) {
         LockName name = waiter.slot().lockName();
-        boolean storeAnswered = seenHeld || waiter.startedLate() || (grantsAhead > 0 && failure.isEmpty());
+        boolean storeAnswered =
+                seenHeld || waiter.origin().start() == Waiter.Start.LATE || (grantsAhead > 0 && failure.isEmpty());
         if (!storeAnswered && failure.isPresent() && failureCutShort) {
             return new LockBackendException(
                     failure.get().outcome(),

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
-import io.polylock.LockBackendException;
-import io.polylock.LockEvent.WokenBy;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
@@ -10,6 +8,7 @@ import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.queue.Waiter.State;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -21,7 +20,7 @@ import java.util.Set;
  * The waiters of one manager for one lock, in the order of their arrival. The first one sends the requests for all of
  * them, except for the readers that {@link ReaderAdmission} admits. {@link WaitQueues} guards it.
  */
-final class WaitQueue {
+public final class WaitQueue {
 
     /** A waiting writer holds back readers for this time, and asks again after half of it. */
     private static final long HOLD_BACK_NANOS = Duration.ofSeconds(2).toNanos();
@@ -35,7 +34,8 @@ final class WaitQueue {
     /** A shorter wait does not pause before its first request, because that would leave too little time for the answer. */
     private static final long SHORT_WAIT_NANOS = Duration.ofMillis(100).toNanos();
 
-    private final long id;
+    final LockName name;
+
     private final EngineSettings engineSettings;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
     private final Turns turns;
@@ -48,16 +48,12 @@ final class WaitQueue {
     private long signalsTrustedUntil;
     private long grants;
 
-    WaitQueue(long id, EngineSettings engineSettings, Turns turns, LockClock clock) {
-        this.id = id;
+    WaitQueue(LockName name, EngineSettings engineSettings, Turns turns, LockClock clock) {
+        this.name = name;
         this.engineSettings = engineSettings;
         this.turns = turns;
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
         this.signalsTrustedUntil = clock.nanoTime();
-    }
-
-    long id() {
-        return id;
     }
 
     void add(Waiter waiter) {
@@ -75,7 +71,10 @@ final class WaitQueue {
         if (headSchedule.nanosUntilNextRequest(now) <= 0 || first.remainingNanos(now) < SHORT_WAIT_NANOS) {
             headSchedule.requestForNewCall(now);
         }
-        first.lastResult().ifPresent(result -> notGranted(result, now));
+        first.origin().lastResult().ifPresent(result -> {
+            schedule(result, now);
+            remember(result);
+        });
     }
 
     /** Returns whether the next call of this manager needs the subscription to take its turn. */
@@ -165,18 +164,18 @@ final class WaitQueue {
         boolean hasTime = remaining > 0 || !waiter.hasAsked;
         if (isDue && hasTime) {
             if (headSchedule.startSubscriptionForNextTurn()) {
-                return new WaitStep.Subscribe(id);
+                return new WaitStep.Subscribe(this);
             }
             waiter.hasAsked = true;
             readers.requestStarted(waiter);
             asking = Optional.of(waiter);
-            return new WaitStep.Ask(headSchedule.startRequest(waiter.recipient(), now));
+            return new WaitStep.Ask(headSchedule.startRequest(waiter.origin().recipient(), now));
         }
         if (hasTime && readers.isAdmitted(waiter)) {
             waiter.hasAsked = true;
             waiter.isAskingAsAdmitted = true;
             readers.requestStarted(waiter);
-            return new WaitStep.Ask(new AttemptContext(waiter.recipient(), WokenBy.FIRST_ASK, HandoverSeries.NONE));
+            return new WaitStep.Ask(AttemptContext.firstAsk(waiter.origin().recipient()));
         }
         if (remaining <= 0) {
             return new WaitStep.TimeOut();
@@ -186,7 +185,7 @@ final class WaitQueue {
 
     private WaitStep stepBeforeNextRequest(Waiter waiter, long now, long remaining) {
         if (headSchedule.startSubscription()) {
-            return new WaitStep.Subscribe(id);
+            return new WaitStep.Subscribe(this);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
         if (untilNextRequest < remaining || !isHeldElsewhere() || waiter.finalCheckDone) {
@@ -213,7 +212,7 @@ final class WaitQueue {
         if (!headSchedule.hasSignals() || headSchedule.nanosSinceRequest(now) > SHORT_WAIT_NANOS) {
             askAgain(now);
         }
-        return timeoutReason.startInspection() ? new WaitStep.Inspect(id) : nextStep(waiter, now);
+        return timeoutReason.startInspection() ? new WaitStep.Inspect(this) : nextStep(waiter, now);
     }
 
     /** Makes a request due now if the lock may be free. With signals, which may be late, that happens once in a poll interval at most. */
@@ -226,26 +225,15 @@ final class WaitQueue {
         }
     }
 
+    /** The answer for an admitted reader does not decide when the queue asks again, because it may be older than the last one. */
     void notGranted(Waiter waiter, AttemptResult result, long now) {
-        if (endRequest(waiter, result)) {
+        if (isAskingForAll(waiter)) {
+            asking = Optional.empty();
             schedule(result, now);
         }
-        remember(result);
-    }
-
-    /** Reports the result of a request that was sent before the first waiter joined. */
-    private void notGranted(AttemptResult result, long now) {
-        schedule(result, now);
-        remember(result);
-    }
-
-    /** Returns true if the answer decides when the queue asks again. That of an admitted reader may be older than the last one. */
-    private boolean endRequest(Waiter waiter, AttemptResult result) {
-        boolean wasForAll = isAskingForAll(waiter);
-        asking = asking.filter(other -> other != waiter);
         waiter.isAskingAsAdmitted = false;
         readers.notGranted(result);
-        return wasForAll;
+        remember(result);
     }
 
     private void schedule(AttemptResult result, long now) {
@@ -260,15 +248,8 @@ final class WaitQueue {
         if (result instanceof AttemptResult.Contended contended) {
             timeoutReason.contended(contended);
         } else if (result instanceof AttemptResult.Failed failed) {
-            timeoutReason.failed(failed.failure());
+            timeoutReason.failed(failed);
         }
-    }
-
-    void failedCutShort(Waiter waiter, LockBackendException failure, long now) {
-        if (endRequest(waiter, new AttemptResult.Failed(failure))) {
-            headSchedule.failed(now);
-        }
-        timeoutReason.failedCutShort(failure);
     }
 
     void heldByThisManager(long now) {
@@ -321,12 +302,8 @@ final class WaitQueue {
         headSchedule.subscribed(now);
     }
 
-    void subscriptionFailed() {
-        headSchedule.subscriptionFailed();
-    }
-
-    void signalsUnavailable() {
-        headSchedule.signalsUnavailable();
+    void notSubscribed(HeadSchedule.Signals why) {
+        headSchedule.notSubscribed(why);
     }
 
     Optional<Subscription> subscription() {
@@ -338,17 +315,18 @@ final class WaitQueue {
     }
 
     RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        RuntimeException failure = timeoutReason.exception(waiter, waited, grants - waiter.earlierGrants);
+        RuntimeException failure = timeoutReason.exception(waiter, waited, grantsAhead(waiter));
         if (failure instanceof LockTimeoutException timeout) {
             boolean isBehindWriter = waiter.slot().isRead() && isWriterFirst();
-            return afterOwnCalls(
-                    waiter,
-                    isBehindWriter ? timeout.withReason("a waiting writer of this lock manager was ahead") : timeout);
+            String reason = "a waiting writer of this lock manager was ahead";
+            return TimeoutReason.afterOwnCalls(
+                    isBehindWriter ? timeout.withReason(reason) : timeout, grantsAhead(waiter));
         }
         return failure;
     }
 
-    LockTimeoutException afterOwnCalls(Waiter waiter, LockTimeoutException timeout) {
-        return TimeoutReason.afterOwnCalls(timeout, grants - waiter.earlierGrants);
+    /** The number of calls that have got the lock while this one waited behind them. */
+    long grantsAhead(Waiter waiter) {
+        return grants - waiter.earlierGrants;
     }
 }

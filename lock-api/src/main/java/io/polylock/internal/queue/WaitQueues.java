@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
-import io.polylock.LockBackendException;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -46,7 +44,6 @@ public final class WaitQueues {
     private final Map<LockName, ActiveLease> ownLeases = new HashMap<>();
 
     private final Map<LockName, Set<ActiveLease>> ownReaders = new HashMap<>();
-    private long lastQueueId;
 
     /** The consequences of a change of a queue, which must run outside the monitor. */
     private record Effects(List<Waiter> toWake, Optional<Subscription> unusedSubscription) {
@@ -81,24 +78,24 @@ public final class WaitQueues {
             if (waiter.slot().isRead()) {
                 // Admits only this waiter, which runs next, because each other change admits the readers that it
                 // permits.
-                List<Waiter> unused = admitReaders(waiter.name(), queue);
+                List<Waiter> unused = admitReaders(queue);
             }
         }
     }
 
-    private List<Waiter> admitReaders(LockName name, WaitQueue queue) {
-        return queue.admitReaders(ownReaders.getOrDefault(name, Set.of()).size());
+    private List<Waiter> admitReaders(WaitQueue queue) {
+        return queue.admitReaders(ownReaders.getOrDefault(queue.name, Set.of()).size());
     }
 
     private WaitQueue newQueue(LockName name) {
-        WaitQueue queue = new WaitQueue(++lastQueueId, engineSettings, new Turns(name, silentManagers), clock);
-        markHeldByThisManager(name, queue);
+        WaitQueue queue = new WaitQueue(name, engineSettings, new Turns(name, silentManagers), clock);
+        markHeldByThisManager(queue);
         return queue;
     }
 
     /** Does nothing if the lease has ended in the meantime. Otherwise the queue would wait for the end of a lease that is over. */
-    private void markHeldByThisManager(LockName name, WaitQueue queue) {
-        if (ownLeases.containsKey(name)) {
+    private void markHeldByThisManager(WaitQueue queue) {
+        if (ownLeases.containsKey(queue.name)) {
             queue.heldByThisManager(now());
         }
     }
@@ -120,11 +117,18 @@ public final class WaitQueues {
 
     /** Reports the result of the request that {@link WaitStep.Ask} demanded. */
     public void attemptEnded(Waiter waiter, AttemptResult result) {
-        if (result instanceof AttemptResult.Acquired) {
-            leaveWithLease(waiter);
-        } else {
-            updateIfAsking(waiter, queue -> queue.notGranted(waiter, result, now()));
+        Effects effects = Effects.NONE;
+        synchronized (this) {
+            if (result instanceof AttemptResult.Acquired) {
+                effects = removeGranted(waiter);
+                waiter.state = State.LEFT;
+            } else {
+                queueOf(waiter)
+                        .filter(queue -> queue.isAsking(waiter))
+                        .ifPresent(queue -> queue.notGranted(waiter, result, now()));
+            }
         }
+        effects.run();
     }
 
     /** Reports that readers have refused the last request of a writer. Returns the time for which it holds back new ones. */
@@ -134,28 +138,10 @@ public final class WaitQueues {
                 .orElse(Duration.ZERO);
     }
 
-    /** Reports the failure of a request that had less time than usual, because the wait ended. */
-    public void attemptCutShort(Waiter waiter, LockBackendException failure) {
-        updateIfAsking(waiter, queue -> queue.failedCutShort(waiter, failure, now()));
-    }
-
-    private synchronized void updateIfAsking(Waiter waiter, Consumer<WaitQueue> update) {
-        queueOf(waiter).filter(queue -> queue.isAsking(waiter)).ifPresent(update);
-    }
-
-    private void leaveWithLease(Waiter waiter) {
-        Effects effects;
-        synchronized (this) {
-            effects = removeGranted(waiter);
-            waiter.state = State.LEFT;
-        }
-        effects.run();
-    }
-
     private Effects removeGranted(Waiter waiter) {
         queueOf(waiter).ifPresent(queue -> {
             queue.granted(waiter, now());
-            markHeldByThisManager(waiter.name(), queue);
+            markHeldByThisManager(queue);
         });
         return remove(waiter, queue -> ownLeases.containsKey(waiter.name()) && queue.takesTurns());
     }
@@ -181,40 +167,38 @@ public final class WaitQueues {
         }
         Optional<Waiter> newFirst = queue.get().remove(waiter, now());
         if (!queue.get().isEmpty()) {
-            return Effects.wake(newFirst, admitReaders(waiter.name(), queue.get()));
+            return Effects.wake(newFirst, admitReaders(queue.get()));
         }
-        return staysEmpty.test(queue.get())
-                ? removeLater(waiter.name(), queue.get())
-                : removeNow(waiter.name(), queue.get());
+        return staysEmpty.test(queue.get()) ? removeLater(queue.get()) : removeNow(queue.get());
     }
 
-    private Effects removeNow(LockName name, WaitQueue empty) {
+    private Effects removeNow(WaitQueue empty) {
         empty.planRemoval(Optional.empty());
-        return queues.remove(name, empty) ? new Effects(List.of(), empty.subscription()) : Effects.NONE;
+        return queues.remove(empty.name, empty) ? new Effects(List.of(), empty.subscription()) : Effects.NONE;
     }
 
-    private Effects removeLater(LockName name, WaitQueue empty) {
+    private Effects removeLater(WaitQueue empty) {
         try {
-            empty.planRemoval(Optional.of(timer.after(empty.timeToStayEmpty(), () -> removeIfEmpty(name, empty))));
+            empty.planRemoval(Optional.of(timer.after(empty.timeToStayEmpty(), () -> removeIfEmpty(empty))));
             return Effects.NONE;
         } catch (RuntimeException | Error noTimer) {
-            return removeNow(name, empty);
+            return removeNow(empty);
         }
     }
 
-    private void removeIfEmpty(LockName name, WaitQueue queue) {
+    private void removeIfEmpty(WaitQueue queue) {
         Effects effects;
         synchronized (this) {
-            effects = queue.isEmpty() ? removeNow(name, queue) : Effects.NONE;
+            effects = queue.isEmpty() ? removeNow(queue) : Effects.NONE;
         }
         effects.run();
     }
 
     /** Removes the queues without waiters, because a closed manager has no timer for that. */
     public void removeEmptyQueues() {
-        Map<LockName, WaitQueue> all;
+        List<WaitQueue> all;
         synchronized (this) {
-            all = new HashMap<>(queues);
+            all = List.copyOf(queues.values());
         }
         all.forEach(this::removeIfEmpty);
     }
@@ -300,7 +284,7 @@ public final class WaitQueues {
             return Effects.NONE;
         }
         queue.readerEnded(now());
-        return Effects.wake(queue.first(), admitReaders(name, queue));
+        return Effects.wake(queue.first(), admitReaders(queue));
     }
 
     /**
@@ -314,7 +298,7 @@ public final class WaitQueues {
             readerEnded(name, lease).run();
             return;
         }
-        Optional<ReleaseOutcome> outcome = lease.releaseOutcome();
+        Optional<ReleaseOutcome> outcome = lease.state().releaseOutcome();
         Effects effects = Effects.NONE;
         synchronized (this) {
             if (ownLeases.remove(name, lease) && (leftToOthers.isPresent() || queues.containsKey(name))) {
@@ -325,7 +309,7 @@ public final class WaitQueues {
                 if (!queue.isEmpty()) {
                     effects = Effects.wake(queue.first(), List.of());
                 } else {
-                    effects = leftToOthers.isPresent() ? removeLater(name, queue) : removeNow(name, queue);
+                    effects = leftToOthers.isPresent() ? removeLater(queue) : removeNow(queue);
                 }
             }
         }
@@ -333,57 +317,49 @@ public final class WaitQueues {
     }
 
     /** Reports a release signal, or that signals may have been missed. */
-    public void signalled(LockName name, long queueId) {
-        Effects effects = Effects.NONE;
+    void signalled(WaitQueue queue) {
+        Effects effects;
         synchronized (this) {
-            WaitQueue queue = queues.get(name);
-            if (queue == null || queue.id() != queueId) {
+            if (!exists(queue)) {
                 return;
             }
-            if (ownLeases.containsKey(name)) {
+            boolean isHeld = ownLeases.containsKey(queue.name);
+            if (isHeld) {
                 queue.signalledWhileHeldByThisManager(now());
             } else {
                 queue.signalled(now());
             }
-            if (!queue.isEmpty()) {
-                effects = Effects.wake(queue.first(), List.of());
-            } else if (!ownLeases.containsKey(name) && queue.timeToStayEmpty().isZero()) {
-                effects = removeLater(name, queue); // on the timer, because this is a thread of the backend
-            }
+            // The timer removes the queue, because this is a thread of the backend.
+            boolean isUnused =
+                    queue.isEmpty() && !isHeld && queue.timeToStayEmpty().isZero();
+            effects = isUnused ? removeLater(queue) : Effects.wake(queue.first(), List.of());
         }
         effects.run();
     }
 
     /** Returns whether a queue has not been removed. */
-    public synchronized boolean exists(LockName name, long queueId) {
-        return queue(name, queueId).isPresent();
+    synchronized boolean exists(WaitQueue queue) {
+        return queue.equals(queues.get(queue.name));
     }
 
     /** Reports a confirmed subscription. Closes it if its queue does not exist any more. */
-    public void subscribed(LockName name, long queueId, Subscription subscription) {
-        Effects effects;
+    void subscribed(WaitQueue queue, Subscription subscription) {
+        Effects effects = new Effects(List.of(), Optional.of(subscription));
         synchronized (this) {
-            Optional<WaitQueue> queue = queue(name, queueId);
-            queue.ifPresent(existing -> existing.subscribed(subscription, now()));
-            effects = new Effects(
-                    queue.flatMap(WaitQueue::first).stream().toList(),
-                    Optional.of(subscription).filter(unused -> queue.isEmpty()));
+            if (exists(queue)) {
+                queue.subscribed(subscription, now());
+                effects = Effects.wake(queue.first(), List.of());
+            }
         }
         effects.run();
     }
 
-    /** Reports a failed subscription, which is repeated while the lock stays contended. */
-    public synchronized void subscriptionFailed(LockName name, long queueId) {
-        queue(name, queueId).ifPresent(WaitQueue::subscriptionFailed);
+    synchronized void notSubscribed(WaitQueue queue, HeadSchedule.Signals why) {
+        queue.notSubscribed(why);
     }
 
-    /** Reports that the store has no release signals for this queue. */
-    public synchronized void signalsUnavailable(LockName name, long queueId) {
-        queue(name, queueId).ifPresent(WaitQueue::signalsUnavailable);
-    }
-
-    public synchronized void inspected(LockName name, long queueId, Holder holder, AttemptResult.Obstacle obstacle) {
-        queue(name, queueId).ifPresent(queue -> queue.inspected(holder, obstacle));
+    public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {
+        queue.inspected(holder, obstacle);
     }
 
     /** Creates the exception for a waiter whose time is over. */
@@ -397,10 +373,13 @@ public final class WaitQueues {
         ActiveLease ownLease = ownLeases.get(waiter.name());
         if (ownLease != null) {
             LockTimeoutException timeout = LockTimeoutException.ofOwnLock(
-                    name, waited, ownLease.remaining(), ownLease.request().label());
-            return queueOf(waiter)
-                    .map(queue -> queue.afterOwnCalls(waiter, timeout))
-                    .orElse(timeout);
+                    name,
+                    waited,
+                    ownLease.state().remaining(),
+                    ownLease.request().label());
+            long grantsAhead =
+                    queueOf(waiter).map(queue -> queue.grantsAhead(waiter)).orElse(0L);
+            return TimeoutReason.afterOwnCalls(timeout, grantsAhead);
         }
         return queueOf(waiter)
                 .map(queue -> queue.timeoutException(waiter, waited))
@@ -420,10 +399,6 @@ public final class WaitQueues {
     private Optional<WaitQueue> queueOf(Waiter waiter) {
         boolean isQueued = waiter.state == State.QUEUED || waiter.state == State.HANDOVER_PENDING;
         return isQueued ? Optional.ofNullable(queues.get(waiter.name())) : Optional.empty();
-    }
-
-    private Optional<WaitQueue> queue(LockName name, long id) {
-        return Optional.ofNullable(queues.get(name)).filter(queue -> queue.id() == id);
     }
 
     /** Logs a failure instead of throwing it, because it must not make a call fail that has a lease. */

@@ -4,7 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.internal.lease.LeaseHandle;
 
 /**
- * The next step of a waiter. Some steps name their queue by its id, because another queue for the same lock may have
+ * The next step of a waiter. Some steps name their queue, because another queue for the same lock may have
  * replaced it when their request ends.
  */
 public sealed interface WaitStep {
@@ -13,10 +13,10 @@ public sealed interface WaitStep {
     record Ask(AttemptContext attemptContext) implements WaitStep {}
 
     /** Subscribe the queue to the release signals of the lock. */
-    record Subscribe(long queueId) implements WaitStep {}
+    record Subscribe(WaitQueue queue) implements WaitStep {}
 
     /** Read who holds the lock, so that the exception after a timeout can name the holder. */
-    record Inspect(long queueId) implements WaitStep {}
+    record Inspect(WaitQueue queue) implements WaitStep {}
 
     /** Wait for this time, or until the waiter is woken up. */
     record Pause(long nanos) implements WaitStep {}

@@ -23,6 +23,12 @@ public final class Waiter {
         LEFT
     }
 
+    /** Whether other locks have used most of the wait, and left too little of it to blame a store that does not answer. */
+    public enum Start {
+        IN_TIME,
+        LATE
+    }
+
     /**
      * What a waiter knows before it joins a queue.
      *
@@ -30,34 +36,26 @@ public final class Waiter {
      * @param lastResult a request that was contended or has failed just now, which a new queue does not repeat at once
      * @param leastFirstTimeLimit the time for the first attempt, even if the wait ends earlier
      * @param timeBefore the time that the same call has waited before
-     * @param timeOfEarlierLocks the part of it that the call has spent on other locks
-     * @param answerWithin the usual time limit of a request, if there were such locks
      */
     public record Origin(
             Recipient recipient,
             Optional<AttemptResult> lastResult,
             Duration leastFirstTimeLimit,
             Duration timeBefore,
-            Duration timeOfEarlierLocks,
-            Duration answerWithin) {
+            Start start) {
 
-        public static Origin ofCall(long startNanos) {
-            return onBehalfOf(Recipient.startedAt(startNanos), Optional.empty());
+        public static Origin ofCall(long startNanos, Duration leastFirstTimeLimit, Start start) {
+            return new Origin(
+                    Recipient.startedAt(startNanos), Optional.empty(), leastFirstTimeLimit, Duration.ZERO, start);
         }
 
         public static Origin onBehalfOf(Recipient recipient, Optional<AttemptResult> lastResult) {
-            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
+            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.IN_TIME);
         }
 
-        /** The origin of a repetition, whose call has already waited for this time. */
+        /** The origin of a wait whose call has already waited for this time. */
         public Origin after(long nanos) {
-            return new Origin(
-                    recipient,
-                    lastResult,
-                    leastFirstTimeLimit,
-                    timeBefore.plusNanos(nanos),
-                    timeOfEarlierLocks,
-                    answerWithin);
+            return new Origin(recipient, lastResult, leastFirstTimeLimit, timeBefore.plusNanos(nanos), start);
         }
     }
 
@@ -90,7 +88,7 @@ public final class Waiter {
 
     /** @param wakeUp makes the call ask for its next step; must not block */
     public Waiter(Slot slot, LockOptions options, long startNanos, Duration wait, Runnable wakeUp) {
-        this(slot, options, startNanos, wait, wakeUp, Origin.ofCall(startNanos));
+        this(slot, options, startNanos, wait, wakeUp, Origin.ofCall(startNanos, Duration.ZERO, Start.IN_TIME));
     }
 
     public Waiter(Slot slot, LockOptions options, long startNanos, Duration wait, Runnable wakeUp, Origin origin) {
@@ -116,30 +114,12 @@ public final class Waiter {
         return slot.storedName();
     }
 
-    public Recipient recipient() {
-        return origin.recipient();
-    }
-
-    Optional<AttemptResult> lastResult() {
-        return origin.lastResult();
-    }
-
-    public Duration leastFirstTimeLimit() {
-        return origin.leastFirstTimeLimit();
+    public Origin origin() {
+        return origin;
     }
 
     public LockOptions options() {
         return options;
-    }
-
-    /** Returns whether other locks have used most of the wait, and left too little of it to blame a store that does not answer. */
-    boolean startedLate() {
-        return isLate(origin.timeOfEarlierLocks(), Duration.ofNanos(waitNanos), origin.answerWithin());
-    }
-
-    /** The condition of {@link #startedLate}. */
-    public static boolean isLate(Duration timeOfEarlierLocks, Duration rest, Duration answerWithin) {
-        return timeOfEarlierLocks.compareTo(rest) > 0 && rest.compareTo(answerWithin.dividedBy(2)) < 0;
     }
 
     public long waitedNanos(long nowNanos) {

@@ -4,11 +4,11 @@ package io.polylock.internal.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LossCause;
-import io.polylock.internal.EngineContext;
 import io.polylock.internal.EngineFixture;
 import io.polylock.internal.GarbageCollection;
 import io.polylock.internal.ScriptedBackend;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.context.EngineContext;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
@@ -64,7 +64,7 @@ class ActiveLeaseTest {
             return step.get();
         });
 
-        lease.release(lease.services().sender()).join();
+        lease.release(lease.context().blockingSender()).join();
 
         assertThat(scriptedBackend.releases).hasSize(1);
         assertThat(abandoned).isFalse();
@@ -75,6 +75,6 @@ class ActiveLeaseTest {
         clock.advance(EngineFixture.TTL);
         assertThat(lease.renewed(Validity.startingNow(clock, EngineFixture.TTL, EngineSettings.DEFAULTS)))
                 .isFalse();
-        assertThat(lease.phase()).isEqualTo(LeaseState.Phase.LOST);
+        assertThat(lease.state().phase()).isEqualTo(LeaseState.Phase.LOST);
     }
 }

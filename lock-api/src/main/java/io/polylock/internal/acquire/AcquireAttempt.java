@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.acquire;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.Durations;
+import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.lease.ActiveLease;
+import io.polylock.internal.lease.Grant;
+import io.polylock.internal.lease.Validity;
+import io.polylock.internal.lifecycle.LeaseFactory;
+import io.polylock.internal.queue.AttemptContext;
+import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.AttemptResult.Obstacle;
+import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.request.Store;
+import io.polylock.internal.support.Futures;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReadLeases;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Sends one acquire request and turns the answer into a lease, a contended result or a failure. Each request has its
+ * own owner token, so that a late request or undo cannot affect another one. Thread-safe.
+ */
+public record AcquireAttempt(
+        EngineContext context, LeaseFactory leaseFactory, ActiveLease.Releaser releaser, String label) {
+
+    /** @param timeLimit the time for the answer, which is shortened to the TTL if that is less */
+    public PendingStep<AttemptResult> start(
+            RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext) {
+        Duration ttl = options.requestTtl();
+        LockRequest request = new LockRequest(
+                        slot.storedName(), OwnerToken.random(), label, ttl, Durations.min(timeLimit, ttl))
+                .withMode(slot.mode());
+        Obstacle obstacle = obstacle(slot);
+        Validity validity = Validity.startingNow(context.clock(), ttl, context.settings());
+        CompletableFuture<Acquisition> answer = sender.tryAcquire(slot, request);
+        Function<OptionalLong, AttemptResult> toLease = token -> leaseFactory.create(
+                new Grant(slot, request, token, validity), options, attemptContext, releaser, sender);
+        return new PendingStep<>(answer, () -> finish(slot, request, answer, obstacle, toLease));
+    }
+
+    /** What will hold a slot if the next request finds it taken. An undo that is answered later may come too late for that request. */
+    public Obstacle obstacle(Slot slot) {
+        return context.undoQueue().mayHold(slot) ? Obstacle.OWN_REQUEST : Obstacle.OTHER_OWNER;
+    }
+
+    private AttemptResult finish(
+            Slot slot,
+            LockRequest request,
+            CompletableFuture<Acquisition> answer,
+            Obstacle obstacle,
+            Function<OptionalLong, AttemptResult> toLease)
+            throws InterruptedException {
+        LockName name = slot.lockName();
+        Acquisition acquisition;
+        try {
+            acquisition = Futures.resultOf(answer);
+        } catch (RuntimeException e) {
+            return failed(slot, request, Store.failureOf(e, Outcome.UNKNOWN, "the request for lock '" + name + "'"));
+        } catch (Error e) {
+            context.undoQueue().addAttempt(slot, request);
+            throw e;
+        }
+        if (acquisition instanceof Acquisition.Granted granted) {
+            if (Thread.currentThread().isInterrupted()) {
+                var unused = leaseFactory.releaseOrUndo(context.blockingSender(), slot, request);
+                Interrupts.check("during the request for", name);
+            }
+            return toLease.apply(granted.fencingToken());
+        }
+        Interrupts.check("during the request for", name);
+        Optional<Duration> freeIn = ((Acquisition.Contended) acquisition).freeIn();
+        boolean isFull = slot.isRead() && freeIn.equals(Optional.of(ReadLeases.RETRY_WHEN_FULL));
+        return new AttemptResult.Contended(freeIn, isFull ? Obstacle.READER_LIMIT : obstacle);
+    }
+
+    private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)
+            throws InterruptedException {
+        if (context.store().mayHaveBeenApplied(failure)) {
+            context.undoQueue().addAttempt(slot, request);
+        }
+        Interrupts.checkAfter(failure, slot.lockName());
+        return new AttemptResult.Failed(failure);
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.acquire;
+
+import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.queue.AttemptContext;
+import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.QueueSubscriber;
+import io.polylock.internal.queue.WaitQueue;
+import io.polylock.internal.queue.WaitQueues;
+import io.polylock.internal.queue.WaitStep;
+import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.SafeLog;
+import io.polylock.spi.Holder;
+import io.polylock.spi.Inspection;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import io.polylock.spi.ReadLeases;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Waits for a lock on behalf of one call: asks the queue of the lock for the next step, carries it out and reports its
+ * result, until the call has a lease or its time is over. Used by one thread at a time.
+ */
+public final class AcquireLoop implements AcquireSteps {
+
+    private final CallContext calls;
+    private final EngineContext context;
+    private final WaitQueues waitQueues;
+    private final RequestSender sender;
+    private final EventPublisher events;
+    private final Waiter waiter;
+    private Optional<PendingStep<Optional<LeaseHandle>>> pending = Optional.empty();
+    private Duration pauseTime = Duration.ZERO;
+    private boolean hasAsked;
+    private boolean contendedPublished;
+
+    /** @param events receives the event about a contended lock */
+    public AcquireLoop(CallContext calls, RequestSender sender, EventPublisher events, Waiter waiter) {
+        this.calls = calls;
+        this.context = calls.engine();
+        this.waitQueues = calls.waitQueues();
+        this.sender = sender;
+        this.events = events;
+        this.waiter = waiter;
+    }
+
+    @Override
+    public void join() {
+        waitQueues.join(waiter);
+    }
+
+    @Override
+    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
+        while (true) {
+            if (pending.isPresent()) {
+                PendingStep<Optional<LeaseHandle>> step = pending.get();
+                if (!step.answer().isDone()) {
+                    return Optional.empty();
+                }
+                pending = Optional.empty();
+                Optional<LeaseHandle> lease = step.rest().run();
+                if (lease.isPresent()) {
+                    return lease;
+                }
+                continue;
+            }
+            calls.lifecycle().requireOpen();
+            Interrupts.check("while waiting for", waiter.name());
+            WaitStep step = waitQueues.nextStep(waiter);
+            if (step instanceof WaitStep.Ask ask) {
+                ask(ask.attemptContext());
+            } else if (step instanceof WaitStep.Subscribe subscribe) {
+                new QueueSubscriber(context, waitQueues, waiter.slot(), subscribe.queue()).start();
+            } else if (step instanceof WaitStep.Inspect inspect) {
+                send(() -> inspect(inspect.queue()));
+            } else if (step instanceof WaitStep.Pause pause) {
+                if (!hasAsked) {
+                    // The lock is held by this manager, or other calls are first in the queue.
+                    publishContended(Optional.empty());
+                }
+                pauseTime = Duration.ofNanos(pause.nanos());
+                return Optional.empty();
+            } else if (step instanceof WaitStep.TakeLease handedOver) {
+                return Optional.of(handedOver.lease());
+            } else {
+                throw waitQueues.timeoutException(waiter);
+            }
+        }
+    }
+
+    @Override
+    public Optional<CompletableFuture<?>> pendingAnswer() {
+        return pending.map(PendingStep::answer);
+    }
+
+    @Override
+    public Duration pauseTime() {
+        return pauseTime;
+    }
+
+    @Override
+    public Optional<Slot> nextSlot() {
+        return Optional.of(waiter.slot());
+    }
+
+    @Override
+    public Optional<RuntimeException> timeOut() {
+        return waitQueues.mayTimeOut(waiter) ? Optional.of(waitQueues.timeoutException(waiter)) : Optional.empty();
+    }
+
+    @Override
+    public Optional<LeaseHandle> leave() {
+        return waitQueues.leave(waiter);
+    }
+
+    private void ask(AttemptContext attemptContext) {
+        Duration timeLimit = hasAsked
+                ? timeLimit()
+                : Durations.max(timeLimit(), waiter.origin().leastFirstTimeLimit());
+        hasAsked = true;
+        long start = context.nanoTime();
+        PendingStep<AttemptResult> attempt =
+                calls.attempt().start(sender, waiter.slot(), waiter.options(), timeLimit, attemptContext);
+        pending = Optional.of(new PendingStep<>(
+                attempt.answer(), () -> answered(attempt.rest().run(), timeLimit, start)));
+    }
+
+    /** Starts a request that yields no lease. */
+    private void send(Runnable request) {
+        pending = Optional.of(new PendingStep<>(sender.run(waiter.slot(), request), Optional::empty));
+    }
+
+    private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
+        if (result instanceof AttemptResult.Failed failed) {
+            waitQueues.attemptEnded(
+                    waiter, failed.after(context.nanoTime() - start, timeLimit, context.answerWithin()));
+            failed.throwIfRefused();
+            return Optional.empty();
+        }
+        waitQueues.attemptEnded(waiter, result);
+        if (result instanceof AttemptResult.Acquired acquired) {
+            return Optional.of(acquired.lease());
+        }
+        Optional<Duration> freeIn = ((AttemptResult.Contended) result).freeIn();
+        publishContended(freeIn);
+        if (freeIn.isEmpty() && !waiter.slot().isRead()) {
+            context.feature(ReadLeases.class).ifPresent(this::startHoldingBack);
+        }
+        return Optional.empty();
+    }
+
+    /** The store admits readers again by itself, with the end of the wait at the latest, so a writer that gives up sends nothing. */
+    private void startHoldingBack(ReadLeases readers) {
+        Duration time = waitQueues.refusedByReaders(waiter);
+        send(() -> holdBack(readers, time));
+    }
+
+    private void holdBack(ReadLeases readers, Duration longest) {
+        Duration time = Duration.ofNanos(Math.min(longest.toNanos(), waiter.remainingNanos(context.nanoTime())));
+        if (time.compareTo(Checks.SMALLEST_TTL) < 0) {
+            return;
+        }
+        try {
+            readers.holdBackReaders(new LockRequest(waiter.name(), OwnerToken.random(), "", time, timeLimit()));
+        } catch (RuntimeException e) {
+            SafeLog.log(Level.DEBUG, () -> "holding back the readers of lock '" + waiter.name() + "' failed", e);
+        }
+    }
+
+    private void publishContended(Optional<Duration> freeIn) {
+        if (!contendedPublished) {
+            contendedPublished = true;
+            events.contended(waiter.name(), freeIn);
+        }
+    }
+
+    private void inspect(WaitQueue queue) {
+        try {
+            context.feature(Inspection.class)
+                    .flatMap(inspection -> inspection.inspect(waiter.name(), timeLimit()))
+                    .ifPresent(holder -> waitQueues.inspected(queue, holder, obstacle(holder)));
+        } catch (RuntimeException e) {
+            SafeLog.log(Level.DEBUG, () -> "reading the holder of lock '" + waiter.name() + "' failed", e);
+        }
+    }
+
+    private AttemptResult.Obstacle obstacle(Holder holder) {
+        return context.undoQueue().isUndoing(waiter.name(), holder)
+                ? AttemptResult.Obstacle.OWN_REQUEST
+                : AttemptResult.Obstacle.OTHER_OWNER;
+    }
+
+    /** The time limit of the next request, which ends with the wait at the latest. */
+    private Duration timeLimit() {
+        long remaining = Math.max(1, waiter.remainingNanos(context.nanoTime()));
+        return remaining < context.answerWithin().toNanos() ? Duration.ofNanos(remaining) : context.answerWithin();
+    }
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.acquire;
+
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.lifecycle.ManagerLifecycle;
+import io.polylock.internal.queue.WaitQueues;
+
+/** The parts of a manager that its acquire calls of all kinds share. */
+public record CallContext(
+        EngineContext engine,
+        ManagerLifecycle lifecycle,
+        WaitQueues waitQueues,
+        StartPhase startPhase,
+        AcquireAttempt attempt) {}

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.async;
+
+import io.polylock.Lease;
+import io.polylock.LockBackendException;
+import io.polylock.internal.acquire.AcquireLoop;
+import io.polylock.internal.acquire.AcquireSteps;
+import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.StartPhase;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.concurrent.CallerLoader;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.lifecycle.ManagerLifecycle;
+import io.polylock.internal.queue.Waiter;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+
+/**
+ * Waits for a lock without blocking a thread: runs its {@link AcquireSteps} on a thread pool, and a timer in place of
+ * each pause. The wait also ends when the application completes the future itself, for example by {@code cancel}.
+ * Thread-safe.
+ */
+public final class AsyncAcquire {
+
+    /**
+     * What a call passes on to its repetitions.
+     *
+     * @param completer completes the future
+     * @param events receives the event about a timeout or a failure
+     */
+    private record Caller(
+            CompletableFuture<Lease> future,
+            Executor completer,
+            EventPublisher events,
+            Function<Waiter, AcquireSteps> newSteps) {
+
+        void fail(Throwable failure) {
+            completer.execute(() -> future.completeExceptionally(failure));
+        }
+    }
+
+    private final CallContext calls;
+    private final EngineContext context;
+    private final Caller caller;
+    private final Waiter waiter;
+    private final AcquireSteps steps;
+    private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
+    private final CompletableFuture<Void> pauseOver = new CompletableFuture<>();
+    private final Optional<LockBackendException> earlierFailure;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** The wait and the current run. A closing manager waits for both, because a request in flight may be granted. */
+    private final AtomicInteger activities = new AtomicInteger(1);
+
+    private final AtomicInteger wakeUps = new AtomicInteger();
+    private volatile LockClock.Scheduled nextRun = () -> {};
+    private volatile LockClock.Scheduled timeout = () -> {};
+
+    private AsyncAcquire(
+            CallContext calls,
+            Caller caller,
+            Function<Runnable, Waiter> newWaiter,
+            Optional<LockBackendException> earlierFailure) {
+        this.calls = calls;
+        this.context = calls.engine();
+        this.caller = caller;
+        this.earlierFailure = earlierFailure;
+        this.waiter = newWaiter.apply(this::wakeUp);
+        this.steps = caller.newSteps.apply(waiter);
+    }
+
+    /** A call of the application. */
+    public static AsyncAcquire of(
+            CallContext calls, Function<Runnable, Waiter> newWaiter, Function<Waiter, AcquireSteps> newSteps) {
+        Executor completer = new CallerLoader().on(calls.engine().futureCompleter());
+        Caller caller =
+                new Caller(new CompletableFuture<>(), completer, calls.engine().eventPublisher(), newSteps);
+        return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
+    }
+
+    /** A wait for one slot on behalf of other calls. It publishes no events, and completes its future on the thread of its step. */
+    public static AsyncAcquire ofSlot(CallContext calls, Function<Runnable, Waiter> newWaiter) {
+        Function<Waiter, AcquireSteps> newSteps =
+                waiter -> new AcquireLoop(calls, calls.engine().asyncSender(), EventPublisher.NONE, waiter);
+        Caller caller = new Caller(new CompletableFuture<>(), Runnable::run, EventPublisher.NONE, newSteps);
+        return new AsyncAcquire(calls, caller, newWaiter, Optional.empty());
+    }
+
+    /** The future of the application. Stages that are added before {@link #start} run on a thread of the manager. */
+    public CompletableFuture<Lease> future() {
+        return caller.future;
+    }
+
+    public Waiter waiter() {
+        return waiter;
+    }
+
+    /** Starts the call, once. */
+    public void start() {
+        try {
+            calls.lifecycle().callStarted(runningCall);
+        } catch (IllegalStateException managerClosed) {
+            caller.future.completeExceptionally(managerClosed);
+            return;
+        }
+        calls.startPhase().callStarted();
+        steps.join();
+        timeout = context.workers().after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::timeOut);
+        CompletableFuture<Lease> unused = caller.future.whenComplete((lease, failure) -> {
+            end();
+            calls.startPhase().callEnded();
+        });
+        wakeUp();
+        cancelTimersIfEnded();
+    }
+
+    private void wakeUp() {
+        if (wakeUps.getAndIncrement() == 0) {
+            queueRun();
+        }
+    }
+
+    private void queueRun() {
+        Optional<Slot> slot = steps.nextSlot();
+        if (slot.isPresent()) {
+            context.acquireLimiter().execute(slot.get(), this::startRun);
+        } else {
+            context.stepPool().execute(() -> {
+                var unused = startRun();
+            });
+        }
+    }
+
+    /** The future completes at the next pause. Until then, the call keeps its place in the limiter. */
+    private CompletableFuture<?> startRun() {
+        int seen = wakeUps.get();
+        nextRun.cancel();
+        activities.incrementAndGet();
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        if (ended.get()) {
+            paused.complete(null);
+        } else {
+            run(paused);
+        }
+        return paused.thenRun(() -> {
+            activityEnded();
+            // A wake-up that arrived during the run may have a cause that the run has missed.
+            if (wakeUps.addAndGet(-seen) > 0 && !ended.get()) {
+                queueRun();
+            }
+        });
+    }
+
+    private void run(CompletableFuture<Void> paused) {
+        try {
+            Optional<LeaseHandle> lease = steps.runUntilPause();
+            Optional<CompletableFuture<?>> answer = steps.pendingAnswer();
+            if (answer.isPresent()) {
+                var unused = answer.get()
+                        .whenComplete((value, failure) -> context.stepPool().execute(() -> run(paused)));
+                return;
+            }
+            if (lease.isPresent()) {
+                succeed(lease.get());
+            } else if (steps.pauseTime().isZero()) {
+                wakeUp();
+            } else {
+                nextRun = context.workers().after(steps.pauseTime(), this::wakeUp);
+                cancelTimersIfEnded();
+            }
+        } catch (InterruptedException managerClosed) {
+            failClosed();
+        } catch (Exception | Error e) {
+            fail(e);
+        }
+        paused.complete(null);
+    }
+
+    private void activityEnded() {
+        if (activities.decrementAndGet() == 0) {
+            calls.lifecycle().callEnded(runningCall);
+        }
+    }
+
+    private void succeed(LeaseHandle lease) {
+        if (!end()) {
+            releaseUnused(lease);
+            return;
+        }
+        caller.completer.execute(() -> {
+            if (!caller.future.complete(lease)) {
+                releaseUnused(lease);
+            }
+        });
+    }
+
+    private static void releaseUnused(LeaseHandle lease) {
+        CompletableFuture<?> unused = lease.startReleaseOfUnused();
+    }
+
+    private void fail(Throwable last) {
+        Throwable failure =
+                last instanceof LockBackendException known ? StartPhase.failureOfCall(earlierFailure, known) : last;
+        if (failure instanceof LockBackendException known && calls.startPhase().repeats(known)) {
+            repeatLater(known);
+        } else if (end()) {
+            caller.events.callEnded(
+                    waiter.name(),
+                    failure,
+                    waiter.timeOfCall(context.nanoTime()).toNanos());
+            caller.fail(failure);
+        }
+    }
+
+    /** Passes the future to a new call. This one counts as running until then, so that a closing manager ends the pause. */
+    private void repeatLater(LockBackendException failure) {
+        activities.incrementAndGet();
+        if (!end()) {
+            activityEnded();
+            return;
+        }
+        CompletableFuture<?> unused = pauseOver.whenComplete((value, closed) -> {
+            if (closed != null) {
+                caller.fail(closed);
+            } else if (!caller.future.isDone()) {
+                Function<Runnable, Waiter> newWaiter =
+                        wakeUp -> waiter.repeated(context.nanoTime(), context.answerWithin(), wakeUp);
+                new AsyncAcquire(calls, caller, newWaiter, Optional.of(failure)).start();
+            }
+            activityEnded();
+        });
+        context.workers().after(StartPhase.PAUSE, () -> pauseOver.complete(null));
+    }
+
+    private void failClosed() {
+        IllegalStateException closed = ManagerLifecycle.closedException();
+        fail(closed);
+        pauseOver.completeExceptionally(closed);
+    }
+
+    private void timeOut() {
+        if (!ended.get()) {
+            steps.timeOut().ifPresent(this::fail);
+        }
+    }
+
+    /** Ends the wait. Returns false if it had ended before. */
+    private boolean end() {
+        if (!ended.compareAndSet(false, true)) {
+            return false;
+        }
+        cancelTimersIfEnded();
+        steps.leave().ifPresent(AsyncAcquire::releaseUnused);
+        activityEnded();
+        return true;
+    }
+
+    private void cancelTimersIfEnded() {
+        if (ended.get()) {
+            timeout.cancel();
+            nextRun.cancel();
+        }
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.call;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.acquire.AcquireSteps;
+import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.common.Slot;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.permit.SlotSearch;
+import io.polylock.internal.queue.AttemptResult;
+import io.polylock.internal.queue.TimeoutReason;
+import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.request.RequestSender;
+import io.polylock.spi.LockName;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** The steps of a call with a wait of zero, which skips the queue. Its waiter has the time limit of a request. */
+public final class SingleAttempt implements AcquireSteps {
+
+    private final EngineContext context;
+    private final Waiter waiter;
+    private final SlotSearch search;
+
+    /** Set by the first request, or by the timeout that takes its place. */
+    private final AtomicBoolean decided = new AtomicBoolean();
+
+    private boolean started;
+    private long timeLimitNanos;
+
+    /** The call, or the last answer. The time limit of the next request counts from it, because that may wait for a place. */
+    private long dueNanos;
+
+    public SingleAttempt(CallContext calls, RequestSender sender, Waiter waiter) {
+        this.context = calls.engine();
+        this.waiter = waiter;
+        this.search = new SlotSearch(
+                calls, sender, waiter.name(), waiter.options(), waiter.origin().recipient(), () -> timeLimitNanos);
+        this.dueNanos = context.nanoTime();
+    }
+
+    /** Returns the lease of a search that has ended, or empty if other owners hold the lock. */
+    static Optional<LeaseHandle> lease(LockName name, AttemptResult result) {
+        if (result instanceof AttemptResult.Failed failed) {
+            throw failed.failure();
+        }
+        if (result instanceof AttemptResult.Contended contended
+                && contended.obstacle() == AttemptResult.Obstacle.OWN_REQUEST) {
+            throw TimeoutReason.heldByOwnRequest(name);
+        }
+        return result instanceof AttemptResult.Acquired acquired ? Optional.of(acquired.lease()) : Optional.empty();
+    }
+
+    @Override
+    public void join() {}
+
+    @Override
+    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
+        if (search.pendingAnswer().isEmpty()) {
+            timeLimitNanos = context.answerWithin().toNanos() - (context.nanoTime() - dueNanos);
+            if (timeLimitNanos <= 0 || (!started && !decided.compareAndSet(false, true))) {
+                throw notSent();
+            }
+            started = true;
+        }
+        Optional<AttemptResult> result = search.advance();
+        dueNanos = context.nanoTime();
+        return result.map(
+                last -> lease(waiter.name(), last).orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
+    }
+
+    @Override
+    public Optional<CompletableFuture<?>> pendingAnswer() {
+        return search.pendingAnswer();
+    }
+
+    @Override
+    public Duration pauseTime() {
+        return Duration.ZERO;
+    }
+
+    @Override
+    public Optional<Slot> nextSlot() {
+        return Optional.of(search.nextSlot());
+    }
+
+    @Override
+    public Optional<RuntimeException> timeOut() {
+        return decided.compareAndSet(false, true) ? Optional.of(notSent()) : Optional.empty();
+    }
+
+    private LockBackendException notSent() {
+        return new LockBackendException(
+                Outcome.NOT_APPLIED,
+                "lock '" + waiter.name() + "': the store did not answer the asynchronous calls before this one within "
+                        + context.answerWithin());
+    }
+
+    @Override
+    public Optional<LeaseHandle> leave() {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.context;
+
+import io.polylock.ManagerOptions;
+import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.concurrent.CompletionPool;
+import io.polylock.internal.concurrent.FutureCompleter;
+import io.polylock.internal.concurrent.ReliableExecutor;
+import io.polylock.internal.concurrent.SharedTimer;
+import io.polylock.internal.event.EventPublisher;
+import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.request.ServerLimiters;
+import io.polylock.internal.request.Store;
+import io.polylock.internal.support.WarningLog;
+import io.polylock.internal.undo.UndoQueue;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * The services that all calls and leases of one manager share.
+ *
+ * @param answerWithin the time limit of a request
+ * @param stepPool runs the steps of asynchronous calls, which never block
+ * @param callbackPool runs the loss actions of the application
+ * @param futureCompleter completes the futures of the application
+ * @param finisher has the tasks that a closing manager must not drop, because futures would never complete
+ * @param blockingSender sends requests on the calling thread
+ * @param asyncSender never blocks
+ * @param acquireLimiter starts the steps of asynchronous calls that send a request
+ * @param releaseLimiter starts asynchronous releases, which thus never wait behind acquire requests
+ */
+public record EngineContext(
+        Store store,
+        LockClock clock,
+        LockClock.Workers workers,
+        SharedTimer sharedTimer,
+        EngineSettings settings,
+        Duration answerWithin,
+        EventPublisher eventPublisher,
+        WarningLog warnings,
+        UndoQueue undoQueue,
+        Executor stepPool,
+        Executor subscriptionPool,
+        Executor callbackPool,
+        Executor futureCompleter,
+        FutureCompleter finisher,
+        RequestSender blockingSender,
+        RequestSender asyncSender,
+        ServerLimiters acquireLimiter,
+        ServerLimiters releaseLimiter) {
+
+    public static EngineContext of(LockBackend backend, ManagerOptions options, EngineSettings settings) {
+        LockClock clock = options.clock();
+        EventPublisher events = EventPublisher.of(options.listeners(), clock);
+        Store store = new Store(backend);
+        EngineSettings.Threads threads = settings.threads();
+        LockClock.Workers workers = clock.newWorkers("polylock");
+        SharedTimer timer = new SharedTimer(clock, workers);
+        FutureCompleter finisher = new FutureCompleter(clock);
+        Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), timer);
+        Executor callbackPool = ReliableExecutor.of(workers, "callback", threads.callbacks(), timer);
+        WarningLog warnings = new WarningLog("the store", clock, workers, callbackPool);
+
+        // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
+        int least = threads.asyncRequests();
+        int requestThreads = 2 * least + 1;
+        Supplier<Executor> requestPool =
+                () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, timer));
+        RequestSender sender = new RequestSender(
+                store,
+                Optional.of(new ServerLimiters(
+                        store, (server, unassigned) -> requestThreads, requestThreads, requestPool)));
+        UndoQueue undos = new UndoQueue(
+                sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
+
+        // The undos must have room for all requests in flight if the connection breaks.
+        ServerLimiters.Limit acquires = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 2);
+        ServerLimiters.Limit releases = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 4);
+        return new EngineContext(
+                store,
+                clock,
+                workers,
+                timer,
+                settings,
+                options.answerWithin(),
+                events,
+                warnings,
+                undos,
+                stepPool,
+                workers.lane("subscription", threads.subscriptions()),
+                callbackPool,
+                finisher.on(new CompletionPool(clock, workers, timer, threads.callbacks())),
+                finisher,
+                new RequestSender(store, Optional.empty()),
+                sender,
+                new ServerLimiters(store, acquires, least, () -> stepPool),
+                new ServerLimiters(store, releases, least, () -> finisher.on(stepPool)));
+    }
+
+    public long nanoTime() {
+        return clock.nanoTime();
+    }
+
+    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        return store.backend().feature(type);
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.discovery;
+
+import io.polylock.internal.support.ModuleVersions;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockBackendFactory;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.ServiceConfigurationError;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the backend for the scheme of a URL. Searches the context class loader of the thread first, and then the class
+ * loader of this library.
+ */
+public final class Discovery {
+
+    /**
+     * The artifact to add for a scheme that no backend on the class path opens. A suffix such as {@code +cluster} is
+     * cut off before.
+     */
+    private static final Map<String, String> ARTIFACTS = Map.of(
+            "redis", "io.polylock:lock-redis-simple",
+            "rediss", "io.polylock:lock-redis-simple",
+            "valkey", "io.polylock:lock-redis-simple",
+            "valkeys", "io.polylock:lock-redis-simple",
+            "redisson", "io.polylock:lock-redisson",
+            "redissons", "io.polylock:lock-redisson",
+            "redlock", "io.polylock:lock-redlock",
+            "redlocks", "io.polylock:lock-redlock",
+            "jdbc", "io.polylock:lock-jdbc",
+            "mongodb", "io.polylock:lock-mongodb");
+
+    /**
+     * The backends of this project. They are also found by name, because tools that merge jars may keep only one
+     * service file.
+     */
+    private static final List<String> BUNDLED = List.of(
+            "io.polylock.memory.MemoryLockBackendFactory",
+            "io.polylock.redis.RedisLockBackendFactory",
+            "io.polylock.redisson.RedissonLockBackendFactory",
+            "io.polylock.redlock.RedlockBackendFactory",
+            "io.polylock.jdbc.JdbcLockBackendFactory",
+            "io.polylock.mongodb.MongoLockBackendFactory");
+
+    /**
+     * Ends the search after this number of errors, because the iterator of a service loader may throw the same error
+     * forever.
+     */
+    private static final int MAX_ERRORS = 16;
+
+    private Discovery() {}
+
+    public static LockBackend open(BackendUrl url) {
+        ModuleVersions.requireEqual(Discovery.class);
+        List<String> errors = new ArrayList<>();
+        Map<String, LockBackendFactory> factories = factories(errors);
+        if (matching(factories, url).isEmpty()) {
+            BUNDLED.forEach(name -> addIfPresent(name, factories, errors));
+        }
+        List<LockBackendFactory> matching = matching(factories, url);
+        if (matching.isEmpty()) {
+            throw notFound(url, factories, errors);
+        }
+        if (matching.size() > 1) {
+            throw new IllegalArgumentException("more than one backend opens " + url.scheme() + " URLs: "
+                    + matching.stream()
+                            .map(factory -> factory.getClass().getName())
+                            .collect(Collectors.joining(", ")));
+        }
+        ModuleVersions.requireEqual(matching.get(0).getClass());
+        return matching.get(0).open(url);
+    }
+
+    private static IllegalArgumentException notFound(
+            BackendUrl url, Map<String, LockBackendFactory> factories, List<String> errors) {
+        TreeSet<String> schemes = new TreeSet<>();
+        factories.values().forEach(factory -> schemes.addAll(factory.schemes()));
+        schemes.removeIf(scheme -> scheme.contains(":") && schemes.contains(scheme.split(":", 2)[0]));
+        String backend = url.scheme().split("\\+", 2)[0];
+        Optional<String> artifact =
+                Optional.ofNullable(ARTIFACTS.get(backend)).filter(missing -> !schemes.contains(backend));
+        return new IllegalArgumentException("no backend on the class path opens " + url.scheme() + " URLs"
+                + ForeignUrlHints.ofScheme(url.scheme())
+                        .or(() -> ForeignUrlHints.ofRest(url.rest()))
+                        .map(hint -> ": " + hint)
+                        .orElse("")
+                + "; found: "
+                + String.join(", ", schemes)
+                + artifact.map(missing -> "; add " + missing).orElse("")
+                + (errors.isEmpty() ? "" : "; cannot be loaded: " + String.join("; ", errors)));
+    }
+
+    /** Selects as {@link LockBackendFactory#schemes} describes. */
+    private static List<LockBackendFactory> matching(Map<String, LockBackendFactory> factories, BackendUrl url) {
+        String scheme = url.scheme();
+        String withSubprotocol = scheme + ":" + url.rest().split(":", 2)[0];
+        List<LockBackendFactory> exact = new ArrayList<>();
+        List<LockBackendFactory> general = new ArrayList<>();
+        List<LockBackendFactory> any = new ArrayList<>();
+        for (LockBackendFactory factory : factories.values()) {
+            Set<String> schemes = factory.schemes();
+            if (schemes.contains(withSubprotocol)) {
+                exact.add(factory);
+            } else if (schemes.contains(scheme)) {
+                (schemes.stream().anyMatch(each -> each.startsWith(scheme + ":")) ? any : general).add(factory);
+            }
+        }
+        return !exact.isEmpty() ? exact : !general.isEmpty() ? general : any;
+    }
+
+    private static void addIfPresent(String name, Map<String, LockBackendFactory> factories, List<String> errors) {
+        if (factories.containsKey(name)) {
+            return;
+        }
+        try {
+            Class<?> type = Class.forName(name, true, Discovery.class.getClassLoader());
+            factories.put(
+                    name, (LockBackendFactory) type.getDeclaredConstructor().newInstance());
+        } catch (ClassNotFoundException notOnClassPath) {
+            // The application does not use this backend.
+        } catch (ReflectiveOperationException | LinkageError e) {
+            errors.add(name + ": " + e);
+        }
+    }
+
+    private static Map<String, LockBackendFactory> factories(List<String> errors) {
+        Map<String, LockBackendFactory> factories = new LinkedHashMap<>();
+        addServices(Thread.currentThread().getContextClassLoader(), factories, errors);
+        addServices(Discovery.class.getClassLoader(), factories, errors);
+        return factories;
+    }
+
+    /** Continues after an error, because a backend without the jar of its client must not hide the others. */
+    private static void addServices(
+            @Nullable ClassLoader loader, Map<String, LockBackendFactory> factories, List<String> errors) {
+        Iterator<LockBackendFactory> services =
+                ServiceLoader.load(LockBackendFactory.class, loader).iterator();
+        while (errors.size() < MAX_ERRORS) {
+            try {
+                if (!services.hasNext()) {
+                    return;
+                }
+                LockBackendFactory factory = services.next();
+                factories.putIfAbsent(factory.getClass().getName(), factory);
+            } catch (ServiceConfigurationError | LinkageError e) {
+                errors.add(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+}
