@@ -30,20 +30,8 @@ public final class LockTimeoutException extends LockException {
      */
     public LockTimeoutException(
             String lockName, Duration waited, Optional<Duration> freeIn, Optional<String> holderLabel) {
-        this(lockName, waited, freeIn, holderLabel, holderLabel.map(LockTimeoutException::heldBy));
-    }
-
-    private LockTimeoutException(
-            String lockName,
-            Duration waited,
-            Optional<Duration> freeIn,
-            Optional<String> holderLabel,
-            Optional<String> holder) {
         this(
-                "lock '" + lockName + "' was not free within " + waited
-                        + holder.map(text -> "; " + text).orElse("")
-                        + freeIn.map(left -> "; its TTL ends in " + left + " unless renewed")
-                                .orElse(""),
+                message(lockName, waited, freeIn, holderLabel.map(LockTimeoutException::heldBy)),
                 lockName,
                 waited,
                 freeIn,
@@ -86,21 +74,20 @@ public final class LockTimeoutException extends LockException {
      */
     public static LockTimeoutException ofOwnLock(
             String lockName, Duration waited, Duration freeIn, String holderLabel) {
-        if (freeIn.isZero()) {
-            return new LockTimeoutException(
-                    lockName,
-                    waited,
-                    Optional.empty(),
-                    Optional.of(holderLabel),
-                    Optional.of("a lease of this lock manager has ended, but the store has not confirmed its release"));
-        }
-        return new LockTimeoutException(
-                lockName,
-                waited,
-                Optional.of(freeIn),
-                Optional.of(holderLabel),
-                Optional.of(
-                        "this lock manager holds it itself, for another thread or for an earlier call of this one"));
+        String holder = freeIn.isZero()
+                ? "a lease of this lock manager has ended, but the store has not confirmed its release"
+                : "this lock manager holds it itself, for another thread or for an earlier call of this one";
+        Optional<Duration> left = Optional.of(freeIn).filter(time -> !time.isZero());
+        String message = message(lockName, waited, left, Optional.of(holder));
+        return new LockTimeoutException(message, lockName, waited, left, Optional.of(holderLabel));
+    }
+
+    private static String message(
+            String lockName, Duration waited, Optional<Duration> freeIn, Optional<String> holder) {
+        return "lock '" + lockName + "' was not free within " + waited
+                + holder.map(text -> "; " + text).orElse("")
+                + freeIn.map(left -> "; its TTL ends in " + left + " unless renewed")
+                        .orElse("");
     }
 
     private static String heldBy(String label) {

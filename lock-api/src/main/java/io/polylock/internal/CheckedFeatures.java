@@ -2,6 +2,7 @@
 package io.polylock.internal;
 
 import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
 import io.polylock.spi.BackendFeature;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -67,7 +68,7 @@ final class CheckedFeatures {
      * {@code long}.
      */
     private static Duration limited(Duration answerWithin) {
-        Duration limited = answerWithin.compareTo(Checks.LARGEST_TTL) > 0 ? Checks.LARGEST_TTL : answerWithin;
+        Duration limited = Durations.min(answerWithin, Checks.LARGEST_TTL);
         Checks.answerWithin(limited);
         return limited;
     }

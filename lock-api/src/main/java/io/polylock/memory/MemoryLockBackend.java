@@ -52,7 +52,7 @@ public final class MemoryLockBackend implements LockBackend {
     private final Async async = new Async();
     private volatile boolean closed;
 
-    private MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
+    MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
         this.store = store;
         this.whenClosed = whenClosed;
     }
@@ -69,10 +69,6 @@ public final class MemoryLockBackend implements LockBackend {
     /** Creates a backend on a new store that uses the system clock. */
     public static MemoryLockBackend create() {
         return of(MemoryStore.on(LockClock.system()));
-    }
-
-    static MemoryLockBackend shared(MemoryStore store, Runnable whenClosed) {
-        return new MemoryLockBackend(store, whenClosed);
     }
 
     @Override
@@ -131,7 +127,7 @@ public final class MemoryLockBackend implements LockBackend {
             case REFUSES -> throw new LockBackendException(Outcome.NOT_APPLIED, "no connection to the memory store");
             case LOSES_REQUESTS -> throw noAnswer();
             case LOSES_REPLIES -> {
-                applyWithoutReply(operation);
+                T unused = operation.get();
                 throw noAnswer();
             }
         };
@@ -158,11 +154,6 @@ public final class MemoryLockBackend implements LockBackend {
             store.signals().groupChanged(name.value());
         }
         return answer;
-    }
-
-    @SuppressWarnings("ReturnValueIgnored") // The reply is lost.
-    private static void applyWithoutReply(Supplier<?> operation) {
-        operation.get();
     }
 
     private static LockBackendException noAnswer() {

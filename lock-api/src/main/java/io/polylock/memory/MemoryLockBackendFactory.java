@@ -42,7 +42,7 @@ public final class MemoryLockBackendFactory implements LockBackendFactory {
                 shared.store.setRetention(retention.duration());
             }
             shared.clients++;
-            return MemoryLockBackend.shared(shared.store, () -> release(name, shared));
+            return new MemoryLockBackend(shared.store, () -> release(name, shared));
         }
     }
 

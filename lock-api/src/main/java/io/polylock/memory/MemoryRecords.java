@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.Checks;
@@ -39,16 +40,30 @@ final class MemoryRecords {
     private final LockClock clock;
     private final long epochAtStart;
     private final long nanosAtStart;
+
+    @GuardedBy("this")
     private long retentionMicros;
+
+    @GuardedBy("this")
     private final NavigableMap<String, Lock> locks = new TreeMap<>();
+
+    @GuardedBy("this")
     private final Map<String, Counter> counters = new TreeMap<>();
 
     /** The groups of the locks whose last grant was to a reader. Members count only while their lock is held. */
+    @GuardedBy("this")
     private final Map<String, ReaderGroup> groups = new TreeMap<>();
 
+    @GuardedBy("this")
     private Optional<Incarnation> incarnation = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<Settings> settings = Optional.empty();
+
+    @GuardedBy("this")
     private long offsetMicros;
+
+    @GuardedBy("this")
     private int grants;
 
     record Lock(OwnerToken owner, String label, long expiresMicros) {}
@@ -102,7 +117,7 @@ final class MemoryRecords {
     }
 
     /** The time for which a new reader has to wait; empty if it need not. */
-    private Optional<Duration> obstacleForReaders(String name) {
+    private synchronized Optional<Duration> obstacleForReaders(String name) {
         if (!groups.containsKey(name)) {
             return held(name).map(this::freeIn);
         }
@@ -141,7 +156,7 @@ final class MemoryRecords {
         return readers(name).isPresent();
     }
 
-    private Optional<ReaderGroup> readers(String name) {
+    private synchronized Optional<ReaderGroup> readers(String name) {
         return held(name).map(lock -> groups.get(name));
     }
 
@@ -161,7 +176,7 @@ final class MemoryRecords {
     }
 
     /** The lock ends with the last member. */
-    private void storeGroup(String name, ReaderGroup group) {
+    private synchronized void storeGroup(String name, ReaderGroup group) {
         if (group.size(nowMicros()) == 0) {
             endLease(name);
         } else {
@@ -311,7 +326,7 @@ final class MemoryRecords {
     }
 
     /** Stores the lock. A repeated request of the same owner gets the same fencing token. */
-    private long grant(LockRequest request, Optional<Lock> held) {
+    private synchronized long grant(LockRequest request, Optional<Lock> held) {
         removeExpired();
         String name = request.name().value();
         Optional<Counter> counter = counter(name);
@@ -334,14 +349,14 @@ final class MemoryRecords {
     }
 
     /** Keeps the later end of the TTL, because a repeated request may arrive late. */
-    private void store(LockRequest request, Optional<Lock> own) {
+    private synchronized void store(LockRequest request, Optional<Lock> own) {
         long expires = Math.max(
                 nowMicros() + request.ttlMicros(), own.map(Lock::expiresMicros).orElse(0L));
         locks.put(request.name().value(), new Lock(request.owner(), request.label(), expires));
     }
 
     /** Removes a lock. The retention of its token counts from now, if that saves more than a sixth of it, as in Redis. */
-    private void endLease(String name) {
+    private synchronized void endLease(String name) {
         locks.remove(name);
         counter(name).ifPresent(counter -> {
             long keepUntil = Math.max(nowMicros(), counter.token) + retentionMicros;
@@ -351,7 +366,7 @@ final class MemoryRecords {
         });
     }
 
-    private void remember(String name, long token) {
+    private synchronized void remember(String name, long token) {
         long leaseEnd =
                 Optional.ofNullable(locks.get(name)).map(Lock::expiresMicros).orElse(0L);
         counters.put(name, new Counter(token, Math.max(leaseEnd, token) + retentionMicros));
@@ -363,11 +378,11 @@ final class MemoryRecords {
                 .orElse(Ownership.ABSENT);
     }
 
-    private Optional<Counter> counter(String name) {
+    private synchronized Optional<Counter> counter(String name) {
         return Optional.ofNullable(counters.get(name));
     }
 
-    private Optional<Lock> held(String name) {
+    private synchronized Optional<Lock> held(String name) {
         return Optional.ofNullable(locks.get(name)).filter(lock -> lock.expiresMicros > nowMicros());
     }
 
@@ -387,7 +402,7 @@ final class MemoryRecords {
     }
 
     /** Removes expired records from time to time, because lock names may never be used again. */
-    private void removeExpired() {
+    private synchronized void removeExpired() {
         if (++grants % GRANTS_PER_CLEANUP == 0) {
             long now = nowMicros();
             locks.values().removeIf(lock -> lock.expiresMicros <= now);
@@ -398,7 +413,7 @@ final class MemoryRecords {
         }
     }
 
-    private long nowMicros() {
+    private synchronized long nowMicros() {
         return epochAtStart + (clock.nanoTime() - nanosAtStart) / 1_000 + offsetMicros;
     }
 

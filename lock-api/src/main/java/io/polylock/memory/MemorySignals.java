@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  */
 final class MemorySignals {
 
+    @GuardedBy("this")
     private final Map<String, Deque<Subscriber>> subscribers = new HashMap<>();
 
     /** Compared by identity, because a listener may subscribe twice. */

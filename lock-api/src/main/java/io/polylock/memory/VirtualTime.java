@@ -221,7 +221,7 @@ final class VirtualTime {
         }
     }
 
-    <T> T locked(Supplier<T> action) {
+    private <T> T locked(Supplier<T> action) {
         lock.lock();
         try {
             return action.get();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.memory;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.concurrent.DaemonThreadPools;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -59,7 +60,11 @@ final class VirtualWorkers implements LockClock.Workers {
 
         private final VirtualTime virtualTime;
         private final ExecutorService pool;
+
+        @GuardedBy("this")
         private final Queue<Runnable> waiting = new ArrayDeque<>();
+
+        @GuardedBy("this")
         private int freeThreads;
 
         VirtualPool(VirtualTime virtualTime, ExecutorService pool, int threads) {
@@ -69,18 +74,13 @@ final class VirtualWorkers implements LockClock.Workers {
         }
 
         @Override
-        public void execute(Runnable task) {
-            virtualTime.lock().lock();
-            try {
-                if (freeThreads == 0 && !pool.isShutdown()) {
-                    waiting.add(task);
-                    return;
-                }
-                virtualTime.execute(pool, () -> runWithSuccessors(task));
-                freeThreads--;
-            } finally {
-                virtualTime.lock().unlock();
+        public synchronized void execute(Runnable task) {
+            if (freeThreads == 0 && !pool.isShutdown()) {
+                waiting.add(task);
+                return;
             }
+            virtualTime.execute(pool, () -> runWithSuccessors(task));
+            freeThreads--;
         }
 
         /** Runs a task, and then the waiting tasks. */
@@ -97,23 +97,16 @@ final class VirtualWorkers implements LockClock.Workers {
             }
         }
 
-        private Optional<Runnable> takeWaiting() {
-            return virtualTime.locked(() -> {
-                Optional<Runnable> next = Optional.ofNullable(waiting.poll());
-                if (next.isEmpty()) {
-                    freeThreads++;
-                }
-                return next;
-            });
+        private synchronized Optional<Runnable> takeWaiting() {
+            Optional<Runnable> next = Optional.ofNullable(waiting.poll());
+            if (next.isEmpty()) {
+                freeThreads++;
+            }
+            return next;
         }
 
-        private void clear() {
-            virtualTime.lock().lock();
-            try {
-                waiting.clear();
-            } finally {
-                virtualTime.lock().unlock();
-            }
+        private synchronized void clear() {
+            waiting.clear();
         }
     }
 }

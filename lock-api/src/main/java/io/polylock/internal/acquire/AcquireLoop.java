@@ -202,7 +202,6 @@ public final class AcquireLoop implements AcquireSteps {
 
     /** The time limit of the next request, which ends with the wait at the latest. */
     private Duration timeLimit() {
-        long remaining = Math.max(1, waiter.remainingNanos(context.nanoTime()));
-        return remaining < context.answerWithin().toNanos() ? Duration.ofNanos(remaining) : context.answerWithin();
+        return context.timeLimit(waiter.remainingNanos(context.nanoTime()));
     }
 }

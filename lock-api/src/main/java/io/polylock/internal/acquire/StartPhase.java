@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.acquire;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.concurrent.SystemClock;
@@ -83,12 +84,23 @@ public final class StartPhase {
     private volatile boolean begun;
     private volatile boolean over;
 
-    // guarded by this; the end and the last measurement count from the start
+    @GuardedBy("this")
     private long startNanos;
+
+    /** Counts from the start, as the last measurement does. */
+    @GuardedBy("this")
     private long endNanos;
+
+    @GuardedBy("this")
     private long measuredNanos;
+
+    @GuardedBy("this")
     private long usedNanos;
+
+    @GuardedBy("this")
     private int usedIntervals;
+
+    @GuardedBy("this")
     private long classes = Long.MAX_VALUE;
 
     public StartPhase(EngineContext context, Source source) {
@@ -171,7 +183,7 @@ public final class StartPhase {
         }
     }
 
-    private void measure() {
+    private synchronized void measure() {
         long interval = context.nanoTime() - startNanos - measuredNanos;
         long classesBefore = classes;
         if (measuredNanos + interval >= COUNT_CLASSES_AFTER_NANOS) {

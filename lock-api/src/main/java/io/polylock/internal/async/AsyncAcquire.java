@@ -52,7 +52,7 @@ public final class AsyncAcquire {
     private final Caller caller;
     private final Waiter waiter;
     private final AcquireSteps steps;
-    private final ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(this::failClosed);
+
     private final CompletableFuture<Void> pauseOver = new CompletableFuture<>();
     private final Optional<LockBackendException> earlierFailure;
     private final AtomicBoolean ended = new AtomicBoolean();
@@ -106,7 +106,7 @@ public final class AsyncAcquire {
     /** Starts the call, once. */
     public void start() {
         try {
-            calls.lifecycle().callStarted(runningCall);
+            calls.lifecycle().callStarted(this, this::failClosed);
         } catch (IllegalStateException managerClosed) {
             caller.future.completeExceptionally(managerClosed);
             return;
@@ -186,7 +186,7 @@ public final class AsyncAcquire {
 
     private void activityEnded() {
         if (activities.decrementAndGet() == 0) {
-            calls.lifecycle().callEnded(runningCall);
+            calls.lifecycle().callEnded(this);
         }
     }
 

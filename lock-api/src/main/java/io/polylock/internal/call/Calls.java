@@ -17,7 +17,6 @@ import io.polylock.internal.concurrent.Interruptible;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.internal.permit.PermitQueues;
 import io.polylock.internal.permit.SlotSearch;
 import io.polylock.internal.queue.Recipient;
@@ -129,8 +128,8 @@ public final class Calls {
     /** Runs a blocking call, for which a closing manager waits, and publishes its failure. */
     private <T> T call(LockName name, Runnable onClose, EventPublisher timeouts, Interruptible<T> work)
             throws InterruptedException {
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(onClose);
-        calls.lifecycle().callStarted(runningCall);
+        Object runningCall = new Object();
+        calls.lifecycle().callStarted(runningCall, onClose);
         long startNanos = context.nanoTime();
         try {
             return work.run();

@@ -10,7 +10,6 @@ import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
@@ -42,8 +41,8 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
                 .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))
                 .toList();
         // A closing manager waits until the call has released the locks that it has so far.
-        ManagerLifecycle.RunningCall runningCall = new ManagerLifecycle.RunningCall(() -> {});
-        calls.lifecycle().callStarted(runningCall);
+        Object runningCall = new Object();
+        calls.lifecycle().callStarted(runningCall, () -> {});
         try {
             return calls.startPhase().run(wait, time -> acquireInOrder(inOrder, time));
         } finally {
@@ -109,11 +108,8 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
                 && result.missed().get() instanceof AttemptResult.Failed failed
                 && (failed.failure().outcome() == Outcome.REFUSED
                         || (mayBlameStore && isNearlyOver(rest(wait, startNanos))))) {
-            context.eventPublisher()
-                    .failed(
-                            next.get(result.kept().size()).name(),
-                            failed.failure().outcome(),
-                            context.nanoTime() - startNanos);
+            LockName missed = next.get(result.kept().size()).name();
+            context.eventPublisher().callEnded(missed, failed.failure(), context.nanoTime() - startNanos);
             throw failed.failure();
         }
         return result;

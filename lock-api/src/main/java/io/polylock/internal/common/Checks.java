@@ -6,6 +6,7 @@ import io.polylock.spi.Inspection;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 
 /** Checks the arguments of applications and backends. The limits of the library are defined here only. */
 public final class Checks {
@@ -85,11 +86,7 @@ public final class Checks {
 
     /** The nanoseconds of a duration, or the nearest {@code long} if there are too many. */
     public static long saturatedNanos(Duration duration) {
-        try {
-            return duration.toNanos();
-        } catch (ArithmeticException tooLong) {
-            return duration.isNegative() ? Long.MIN_VALUE : Long.MAX_VALUE;
-        }
+        return TimeUnit.NANOSECONDS.convert(duration);
     }
 
     private static void text(String what, String text) {

@@ -100,7 +100,7 @@ public record LockOptions(
 
     /** The TTL of requests. It covers the minimum hold, so that the lock is kept even if the process ends early. */
     public Duration requestTtl() {
-        return ttl.compareTo(minHold) < 0 ? minHold : ttl;
+        return Durations.max(ttl, minHold);
     }
 
     /** Refuses combinations with which no lease could be valid. */

@@ -20,13 +20,8 @@ public final class CompletionPool implements Executor {
     private static final Duration INTERVAL = Duration.ofMillis(100);
     private static final int MOST_SPARE_THREADS = 16;
 
-    private record Task(Runnable action, long sinceNanos, AtomicBoolean started) {
-
-        /** Returns false if another thread has started the task. */
-        boolean start() {
-            return started.compareAndSet(false, true);
-        }
-    }
+    /** The thread that removes a task from the queue runs it. */
+    private record Task(Runnable action, long sinceNanos) {}
 
     private final LockClock clock;
     private final SharedTimer sharedTimer;
@@ -49,7 +44,7 @@ public final class CompletionPool implements Executor {
 
     @Override
     public void execute(Runnable action) {
-        Task task = new Task(action, clock.nanoTime(), new AtomicBoolean());
+        Task task = new Task(action, clock.nanoTime());
         boolean mustWait = unfinished.incrementAndGet() > threads;
         waiting.add(task);
         pool.execute(() -> run(task));
@@ -59,8 +54,7 @@ public final class CompletionPool implements Executor {
     }
 
     private void run(Task task) {
-        if (task.start()) {
-            waiting.remove(task);
+        if (waiting.remove(task)) {
             finish(task);
         }
     }
@@ -122,9 +116,7 @@ public final class CompletionPool implements Executor {
                 if (task == null) {
                     return;
                 }
-                if (task.start()) {
-                    finish(task);
-                }
+                finish(task);
             }
         } finally {
             spareThreads.decrementAndGet();

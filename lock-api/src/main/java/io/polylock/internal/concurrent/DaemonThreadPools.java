@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.DaemonThreads;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,6 +23,8 @@ public final class DaemonThreadPools {
 
     private final String name;
     private final List<ExecutorService> pools = new CopyOnWriteArrayList<>();
+
+    @GuardedBy("this")
     private boolean closed;
 
     /** @param name the first part of the names of all threads */

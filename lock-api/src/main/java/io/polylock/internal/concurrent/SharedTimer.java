@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
@@ -17,8 +18,14 @@ public final class SharedTimer {
 
     private final LockClock clock;
     private final LockClock.Workers workers;
+
+    @GuardedBy("this")
     private final TreeSet<Task> tasks = new TreeSet<>();
+
+    @GuardedBy("this")
     private long lastSequence;
+
+    @GuardedBy("this")
     private Optional<Alarm> alarm = Optional.empty();
 
     private record Task(long dueNanos, long sequence, Runnable action) implements Comparable<Task> {

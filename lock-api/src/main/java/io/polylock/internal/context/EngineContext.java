@@ -106,6 +106,11 @@ public record EngineContext(
         return clock.nanoTime();
     }
 
+    /** The time limit of a request that must end within this time. */
+    public Duration timeLimit(long remainingNanos) {
+        return remainingNanos < answerWithin.toNanos() ? Duration.ofNanos(Math.max(1, remainingNanos)) : answerWithin;
+    }
+
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         return store.backend().feature(type);
     }

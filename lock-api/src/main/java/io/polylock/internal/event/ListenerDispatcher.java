@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.event;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockListener;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
@@ -19,7 +20,11 @@ public final class ListenerDispatcher {
 
     private final LockListener listener;
     private final Executor thread;
+
+    @GuardedBy("this")
     private int waiting;
+
+    @GuardedBy("this")
     private long dropped;
 
     /** @param thread runs its tasks in order, one at a time */

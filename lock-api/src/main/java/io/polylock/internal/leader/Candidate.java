@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.leader;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockAction;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.call.Calls;
@@ -42,7 +43,8 @@ public final class Candidate {
     private volatile boolean stopped;
     private long nextWarningNanos;
 
-    /** Whether the thread waits for the lock, so that an interrupt cannot end a release. Guarded by this. */
+    /** Whether the thread waits for the lock, so that an interrupt cannot end a release. */
+    @GuardedBy("this")
     private boolean waiting;
 
     Candidate(

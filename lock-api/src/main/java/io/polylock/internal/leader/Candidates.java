@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.leader;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockAction;
 import io.polylock.LockMode;
 import io.polylock.internal.call.Calls;
@@ -24,7 +25,11 @@ public final class Candidates {
     private final Calls calls;
     private final Duration closeGrace;
     private final Executor threads;
+
+    @GuardedBy("this")
     private final Set<Candidate> running = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private boolean closed;
 
     public Candidates(EngineContext context, Calls calls, Duration closeGrace) {

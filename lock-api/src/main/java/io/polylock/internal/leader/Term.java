@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.leader;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockAction;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.lease.LeaseHandle;
@@ -19,8 +20,10 @@ final class Term {
     private final LockClock.Workers workers;
     private final Thread thread = Thread.currentThread();
 
-    // guarded by this
+    @GuardedBy("this")
     private boolean over;
+
+    @GuardedBy("this")
     private LockClock.Scheduled nextCheck = () -> {};
 
     Term(LeaseHandle lease, LockClock.Workers workers) {

@@ -312,9 +312,11 @@ public final class ActiveLease {
                     if (failure != null) {
                         return releaseFailed(failure);
                     }
-                    return found != Ownership.HELD && mayBeSecondAnswer
-                            ? state.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN)
-                            : releaseAnswered(found);
+                    if (found != Ownership.HELD && mayBeSecondAnswer) {
+                        return state.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN);
+                    }
+                    context.warnings().answered();
+                    return state.releaseAnswered(found);
                 });
     }
 
@@ -326,16 +328,6 @@ public final class ActiveLease {
                         "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
                         failure);
         return outcome;
-    }
-
-    private ReleaseOutcome releaseAnswered(Ownership found) {
-        context.warnings().answered();
-        if (found == Ownership.HELD) {
-            state.released();
-            return ReleaseOutcome.RELEASED;
-        }
-        state.releasedAsNotFound(found);
-        return ReleaseOutcome.NOT_HELD;
     }
 
     /**

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /** Releases leases without blocking the caller. Thread-safe. */
-public final class AsyncReleases {
+final class AsyncReleases {
 
     private AsyncReleases() {}
 

@@ -3,6 +3,7 @@ package io.polylock.internal.lease;
 
 import io.polylock.LossCause;
 import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -93,8 +94,7 @@ final class LeaseExpiry {
      * after its minimum hold is soon free.
      */
     Duration renewalTtl() {
-        Duration rest = remainingMinHold();
-        return rest.compareTo(options.ttl()) > 0 ? rest : options.ttl();
+        return Durations.max(remainingMinHold(), options.ttl());
     }
 
     /** The TTL of the last request that the store has confirmed. */

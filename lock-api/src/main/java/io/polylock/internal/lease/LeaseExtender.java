@@ -50,7 +50,9 @@ public record LeaseExtender(EngineContext context, RenewalScheduler renewalSched
                             + "' was not extended, because its last request has no answer yet");
         }
         try {
-            LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit(lease));
+            // Leaves time for a renewal after a lost answer.
+            Duration timeLimit = context.timeLimit(lease.state().remainingNanos() / 2);
+            LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit);
             Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
             lease.extensionSent(request);
             Ownership found = context.store().renew(request);
@@ -62,11 +64,5 @@ public record LeaseExtender(EngineContext context, RenewalScheduler renewalSched
         } finally {
             lease.requestPermit().giveBack();
         }
-    }
-
-    /** Leaves time for a renewal after a lost answer. */
-    private Duration timeLimit(ActiveLease lease) {
-        return Duration.ofNanos(Math.max(
-                1, Math.min(context.answerWithin().toNanos(), lease.state().remainingNanos() / 2)));
     }
 }

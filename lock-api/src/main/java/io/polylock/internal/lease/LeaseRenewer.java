@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
-public record LeaseRenewer(EngineContext context) {
+record LeaseRenewer(EngineContext context) {
 
     /** A long time limit is at most this many times the usual one, because its request occupies a connection. */
     private static final int LONG_PER_USUAL = 15;
@@ -70,7 +70,7 @@ public record LeaseRenewer(EngineContext context) {
         List<Renewal> renewals = new ArrayList<>(leases.size());
         try {
             leases.forEach(lease -> prepare(lease, timeLimit).ifPresent(renewals::add));
-            return apply(renewals, send(renewals));
+            return apply(renewals, send(renewals.stream().map(Renewal::request).toList()));
         } finally {
             renewals.forEach(renewal -> renewal.lease.requestPermit().endShare(renewal.share));
         }
@@ -102,38 +102,13 @@ public record LeaseRenewer(EngineContext context) {
         }
     }
 
-    private List<RenewResult> send(List<Renewal> renewals) {
+    private List<RenewResult> send(List<LockRequest> requests) {
         try {
-            List<RenewResult> results = sendRequests(renewals);
-            if (results.size() == renewals.size()) {
-                return results;
-            }
-            return allFailed(
-                    renewals,
-                    new LockBackendException(
-                            Outcome.UNKNOWN,
-                            "the backend gave " + results.size() + " results for " + renewals.size() + " renewals"));
+            return context.store().renewAll(requests);
         } catch (RuntimeException | Error e) {
-            return allFailed(renewals, Store.failureOf(e, Outcome.UNKNOWN, "a renewal"));
+            return Collections.nCopies(
+                    requests.size(), new RenewResult.Failed(Store.failureOf(e, Outcome.UNKNOWN, "a renewal")));
         }
-    }
-
-    private List<RenewResult> sendRequests(List<Renewal> renewals) {
-        List<LockRequest> requests = renewals.stream().map(Renewal::request).toList();
-        if (requests.size() > 1) {
-            return context.store()
-                    .batchRenewal(requests.get(0).mode())
-                    .orElseThrow()
-                    .renewAll(requests);
-        }
-        return requests.stream()
-                .<RenewResult>map(
-                        request -> new RenewResult.Answered(context.store().renew(request)))
-                .toList();
-    }
-
-    private static List<RenewResult> allFailed(List<Renewal> renewals, LockBackendException failure) {
-        return Collections.nCopies(renewals.size(), new RenewResult.Failed(failure));
     }
 
     private static Report apply(List<Renewal> renewals, List<RenewResult> results) {
@@ -143,7 +118,7 @@ public record LeaseRenewer(EngineContext context) {
         for (int i = 0; i < renewals.size(); i++) {
             ActiveLease lease = renewals.get(i).lease;
             try {
-                if (isRenewed(renewals.get(i), ownership(results.get(i)))) {
+                if (isRenewed(renewals.get(i), results.get(i))) {
                     renewed.add(lease);
                 }
             } catch (RuntimeException | Error e) {
@@ -154,18 +129,15 @@ public record LeaseRenewer(EngineContext context) {
         return new Report(renewed, failed, failure);
     }
 
-    private static boolean isRenewed(Renewal renewal, Ownership found) {
+    private static boolean isRenewed(Renewal renewal, RenewResult result) {
+        if (result instanceof RenewResult.Failed failed) {
+            throw failed.failure();
+        }
+        Ownership found = ((RenewResult.Answered) result).ownership();
         if (found == Ownership.HELD) {
             return renewal.lease.renewed(renewal.validity);
         }
         renewal.lease.notFound(found);
         return false;
-    }
-
-    private static Ownership ownership(RenewResult result) {
-        if (result instanceof RenewResult.Failed failed) {
-            throw failed.failure();
-        }
-        return ((RenewResult.Answered) result).ownership();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.LockOptions;
@@ -43,14 +44,31 @@ public final class LeaseState {
      */
     record Renewal(Phase phase, Duration ttl, long marginNanos, Optional<Loss> loss) {}
 
+    @GuardedBy("this")
     private final LeaseExpiry leaseExpiry;
+
+    @GuardedBy("this")
     private final List<Consumer<? super LossCause>> lossActions = new ArrayList<>();
+
+    @GuardedBy("this")
     private Phase phase = Phase.HELD;
+
+    @GuardedBy("this")
     private Optional<LossCause> lossCause = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<ReleaseOutcome> releaseOutcome = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<ReleaseOutcome> publishedOutcome = Optional.empty();
+
+    @GuardedBy("this")
     private long heldNanos;
+
+    @GuardedBy("this")
     private LockClock.Scheduled expiryCheck = () -> {};
+
+    @GuardedBy("this")
     private LockClock.Scheduled nextRenewal = () -> {};
 
     LeaseState(LeaseExpiry leaseExpiry) {
@@ -190,16 +208,12 @@ public final class LeaseState {
         return loss;
     }
 
-    private void endAs(Phase finalPhase) {
+    private synchronized void endAs(Phase finalPhase) {
         phase = finalPhase;
         lossActions.clear();
         heldNanos = leaseExpiry.heldNanos();
         expiryCheck.cancel();
         nextRenewal.cancel();
-    }
-
-    synchronized void released() {
-        releaseOutcome = Optional.of(ReleaseOutcome.RELEASED);
     }
 
     synchronized Duration renewalTtl() {
@@ -225,12 +239,14 @@ public final class LeaseState {
         return Optional.of(remaining);
     }
 
-    /** Records a release that did not find the lease in the store. The first one means that the lease was lost. */
-    synchronized void releasedAsNotFound(Ownership found) {
-        if (releaseOutcome.isEmpty() && lossCause.isEmpty()) {
+    /** Records the answer to a release. If the first one does not find the lease in the store, the lease was lost. */
+    synchronized ReleaseOutcome releaseAnswered(Ownership found) {
+        if (found != Ownership.HELD && releaseOutcome.isEmpty() && lossCause.isEmpty()) {
             lossCause = Optional.of(causeOf(found));
         }
-        releaseOutcome = Optional.of(ReleaseOutcome.NOT_HELD);
+        ReleaseOutcome outcome = found == Ownership.HELD ? ReleaseOutcome.RELEASED : ReleaseOutcome.NOT_HELD;
+        releaseOutcome = Optional.of(outcome);
+        return outcome;
     }
 
     /** Records a release without a clear answer. Returns the known outcome if there is one. */
@@ -254,7 +270,7 @@ public final class LeaseState {
         return isNew;
     }
 
-    private LossCause causeOf(Ownership found) {
+    private synchronized LossCause causeOf(Ownership found) {
         if (found == Ownership.OTHER_OWNER) {
             return LossCause.TAKEN;
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
@@ -27,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,9 +63,13 @@ public final class RenewalScheduler {
      * A batch stays here until it is due, even if it is empty, so that short leases in quick succession share one
      * timer.
      */
+    @GuardedBy("this")
     private final Map<BatchKey, Set<ActiveLease>> batches = new HashMap<>();
 
+    @GuardedBy("this")
     private final Map<List<Object>, Executor> pools = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<List<Object>, RenewalQueue> queues = new HashMap<>();
 
     /** The leases whose renewal with a long time limit is queued or in flight. */
@@ -159,23 +165,22 @@ public final class RenewalScheduler {
     }
 
     private void startBatch(BatchKey key) {
-        Map<String, List<ActiveLease>> byServer = new HashMap<>();
+
         List<ActiveLease> leasesByLock = takeBatch(key);
         if (key.mode == LockMode.READ) {
             // The readers of a lock go into the same request, which then rewrites their group once.
             leasesByLock.sort(
                     Comparator.comparing(lease -> lease.request().name().value()));
         }
-        for (ActiveLease lease : leasesByLock) {
-            byServer.computeIfAbsent(context.store().serverOf(lease.request().name()), absent -> new ArrayList<>())
-                    .add(lease);
-        }
+        Map<String, List<ActiveLease>> byServer = leasesByLock.stream()
+                .collect(Collectors.groupingBy(
+                        lease -> context.store().serverOf(lease.request().name())));
         byServer.forEach((server, due) -> {
             Map<TimeLimit, List<ActiveLease>> byTimeLimit = new EnumMap<>(TimeLimit.class);
             for (ActiveLease lease : due) {
+                TimeLimit timeLimit = awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL;
                 byTimeLimit
-                        .computeIfAbsent(
-                                awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL, absent -> new ArrayList<>())
+                        .computeIfAbsent(timeLimit, absent -> new ArrayList<>())
                         .add(lease);
             }
             scheduleNextAttempt(

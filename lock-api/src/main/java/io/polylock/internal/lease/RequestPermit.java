@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -15,10 +16,20 @@ import java.util.OptionalInt;
 final class RequestPermit {
 
     private final LockClock clock;
+
+    @GuardedBy("this")
     private final List<LockClock.Pause> waiting = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean taken;
+
+    @GuardedBy("this")
     private int renewals;
+
+    @GuardedBy("this")
     private int lastShare;
+
+    @GuardedBy("this")
     private long renewalsOverdueNanos;
 
     RequestPermit(LockClock clock) {

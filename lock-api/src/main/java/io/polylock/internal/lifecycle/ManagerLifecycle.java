@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -24,49 +29,46 @@ public final class ManagerLifecycle {
 
     private final LockClock clock;
     private final LockClock.Pause closerPause;
+
+    @GuardedBy("this")
     private final Set<ActiveLease> leases = new LinkedHashSet<>();
-    private final Set<RunningCall> calls = new LinkedHashSet<>();
-    private int trackedRequests;
-    private long trackedAnswers;
+
+    /** The running calls, each with the action that ends it when the manager closes. */
+    @GuardedBy("this")
+    private final Map<Object, Runnable> calls = new LinkedHashMap<>();
+
+    private final AtomicInteger trackedRequests = new AtomicInteger();
+    private final AtomicLong trackedAnswers = new AtomicLong();
+
+    @GuardedBy("this")
     private boolean closing;
-
-    /** A call that acquires a lock. Compared by identity. */
-    public static final class RunningCall {
-
-        private final Runnable onClose;
-
-        /** @param onClose ends the call when the manager closes */
-        public RunningCall(Runnable onClose) {
-            this.onClose = onClose;
-        }
-    }
 
     public ManagerLifecycle(LockClock clock) {
         this.clock = clock;
         this.closerPause = clock.newPause();
     }
 
-    /** @throws IllegalStateException if the manager is closed */
-    public synchronized void callStarted(RunningCall runningCall) {
+    /**
+     * Registers a call, which is compared by identity.
+     *
+     * @throws IllegalStateException if the manager is closed
+     */
+    public synchronized void callStarted(Object call, Runnable onClose) {
         requireOpen();
-        calls.add(runningCall);
+        calls.put(call, onClose);
     }
 
-    public synchronized void callEnded(RunningCall runningCall) {
-        calls.remove(runningCall);
+    public synchronized void callEnded(Object call) {
+        calls.remove(call);
         closerPause.wake();
     }
 
     /** Makes a closing manager wait for a request that no call waits for. */
     void track(CompletableFuture<?> request) {
-        synchronized (this) {
-            trackedRequests++;
-        }
+        trackedRequests.incrementAndGet();
         var unused = request.whenComplete((answer, failure) -> {
-            synchronized (this) {
-                trackedRequests--;
-                trackedAnswers += failure == null ? 1 : 0;
-            }
+            trackedAnswers.addAndGet(failure == null ? 1 : 0);
+            trackedRequests.decrementAndGet();
             closerPause.wake();
         });
     }
@@ -97,45 +99,43 @@ public final class ManagerLifecycle {
 
     /** Refuses new calls and leases, and ends the running calls. */
     public void startClosing() {
-        List<RunningCall> running;
+        List<Runnable> running;
         synchronized (this) {
             closing = true;
-            running = List.copyOf(calls);
+            running = List.copyOf(calls.values());
         }
-        running.forEach(call -> call.onClose.run());
+        running.forEach(Runnable::run);
     }
 
     /** Waits until every lease was released or garbage-collected. */
     public void awaitNoLeases(Duration longest) throws InterruptedException {
-        await(() -> leases.stream().allMatch(ActiveLease::isAbandoned), longest);
+        await(this::holdsNothing, longest);
+    }
+
+    private synchronized boolean holdsNothing() {
+        return leases.stream().allMatch(ActiveLease::isAbandoned);
     }
 
     /** Waits for the running calls and releases. A release may be a hand-over, whose grant needs another release. */
     public void awaitNoRequests(Duration longest) throws InterruptedException {
-        await(() -> calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded), longest);
+        await(this::isIdle, longest);
+    }
+
+    private synchronized boolean isIdle() {
+        return calls.isEmpty() && leases.stream().noneMatch(ActiveLease::isEnded);
     }
 
     /** Waits for the requests of {@link #track}. Returns true if some are left although others have been answered meanwhile. */
     public boolean awaitTrackedRequests(Duration longest) throws InterruptedException {
-        long answersBefore;
-        synchronized (this) {
-            answersBefore = trackedAnswers;
-        }
-        await(() -> trackedRequests == 0, longest);
-        synchronized (this) {
-            return trackedRequests > 0 && trackedAnswers > answersBefore;
-        }
+        long answersBefore = trackedAnswers.get();
+        await(() -> trackedRequests.get() == 0, longest);
+        return trackedRequests.get() > 0 && trackedAnswers.get() > answersBefore;
     }
 
     private void await(BooleanSupplier condition, Duration longest) throws InterruptedException {
         long start = clock.nanoTime();
         long longestNanos = Checks.saturatedNanos(longest);
-        while (true) {
-            synchronized (this) {
-                if (condition.getAsBoolean()) {
-                    return;
-                }
-            }
+        while (!condition.getAsBoolean()) {
             long remaining = longestNanos - (clock.nanoTime() - start);
             if (remaining <= 0) {
                 return;

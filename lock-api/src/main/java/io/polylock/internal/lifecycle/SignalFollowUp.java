@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.support.SafeLog;
@@ -32,8 +33,10 @@ final class SignalFollowUp {
     private final WaitQueues waitQueues;
     private final Optional<ReleaseSignals> signals;
 
-    // guarded by this
+    @GuardedBy("this")
     private final Map<LockName, Planned> planned = new HashMap<>();
+
+    @GuardedBy("this")
     private long lastId;
 
     private record Planned(long id, LockClock.Scheduled timer) {}

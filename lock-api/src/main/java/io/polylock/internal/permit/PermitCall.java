@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.permit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
@@ -40,9 +41,13 @@ final class PermitCall implements AcquireSteps {
     private boolean finalCheckDone;
     private Duration pauseTime = Duration.ZERO;
 
-    // guarded by this
+    @GuardedBy("this")
     private Optional<LeaseHandle> granted = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<Throwable> failure = Optional.empty();
+
+    @GuardedBy("this")
     private boolean left;
 
     PermitCall(CallContext calls, PermitQueues queues, Waiter waiter, RequestSender sender) {

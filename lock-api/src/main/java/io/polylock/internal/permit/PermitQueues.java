@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.permit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.Lease;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
@@ -48,7 +49,10 @@ public final class PermitQueues {
     private static final Duration UNTIL_CANCELLED = Checks.LARGEST_TTL.multipliedBy(100);
 
     private final CallContext callContext;
+
+    @GuardedBy("this")
     private final Map<List<Object>, CallQueue> queues = new HashMap<>();
+
     private volatile long roundTripNanos;
 
     /** Not used again after it has become empty. */
@@ -125,7 +129,7 @@ public final class PermitQueues {
     }
 
     /** Returns the waits to cancel, if no call is left. */
-    private List<SlotWait> remove(CallQueue queue, List<PermitCall> calls) {
+    private synchronized List<SlotWait> remove(CallQueue queue, List<PermitCall> calls) {
         calls.forEach(queue.calls::remove);
         return queue.calls.isEmpty() && queues.remove(queue.key, queue) ? List.copyOf(queue.waits) : List.of();
     }
@@ -151,7 +155,7 @@ public final class PermitQueues {
                 .toList();
     }
 
-    private Optional<CallQueue> queueOf(PermitCall call) {
+    private synchronized Optional<CallQueue> queueOf(PermitCall call) {
         return Optional.ofNullable(queues.get(call.queueKey())).filter(queue -> queue.calls.containsKey(call));
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.permit;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
@@ -53,8 +54,13 @@ public final class SlotSearch {
     private final BitSet untried = new BitSet();
     private final BitSet probed = new BitSet();
     private final BitSet taken = new BitSet();
-    private final TimeoutReason timeoutReason = new TimeoutReason(); // guarded by this
-    private boolean isComplete; // guarded by this
+
+    @GuardedBy("this")
+    private final TimeoutReason timeoutReason = new TimeoutReason();
+
+    @GuardedBy("this")
+    private boolean isComplete;
+
     private volatile Slot next;
     private volatile boolean asking;
     private Optional<PendingStep<AttemptResult>> pending = Optional.empty();
@@ -162,10 +168,9 @@ public final class SlotSearch {
     }
 
     private Slot randomUntriedSlot() {
+        int skip = options.hasPermits() ? context.clock().random().nextInt(untried.cardinality()) : 0;
         int permit = untried.nextSetBit(0);
-        for (int skip = options.hasPermits() ? context.clock().random().nextInt(untried.cardinality()) : 0;
-                skip > 0;
-                skip--) {
+        for (int i = 0; i < skip; i++) {
             permit = untried.nextSetBit(permit + 1);
         }
         return Slot.of(name, permit).withMode(options.mode());
@@ -178,8 +183,7 @@ public final class SlotSearch {
     private PendingStep<AttemptResult> sendRequest() {
         calls.lifecycle().requireOpen();
         sentNanos = context.nanoTime();
-        timeLimit = Duration.ofNanos(Math.max(
-                1, Math.min(remainingNanos.getAsLong(), context.answerWithin().toNanos())));
+        timeLimit = context.timeLimit(remainingNanos.getAsLong());
         List<Slot> toProbe = taken.isEmpty() || probed.get(next.permit()) ? List.of() : slotsToProbe();
         return toProbe.size() < 2 ? ask(next) : probe(toProbe);
     }

@@ -155,7 +155,7 @@ final class HeadSchedule {
         awaitsOtherManager = false;
         heldByOtherManager = true;
         turns.otherManagerSeen();
-        turns.pauseUsed(now);
+        turns.pauseUsed();
         handoverSeries = HandoverSeries.NONE;
         subscribeIfNeeded();
         holderTtl.ifPresent(ttl -> pollInterval.holderSeen(ttl, requestStart, now));
@@ -235,7 +235,7 @@ final class HeadSchedule {
         answerOutdated = true;
         if (hasSignals() && signalledSinceRelease) {
             requestAfterSignal(now); // the other managers have had their turns already
-        } else if (turns.assumesDeadManager(now) && ended.mayContinue(now, engineSettings)) {
+        } else if (turns.assumesDeadManager() && ended.mayContinue(now, engineSettings)) {
             continueSeries(ended, now);
         } else {
             pauseForWaitingManager(timeToAsk, now);
@@ -251,7 +251,7 @@ final class HeadSchedule {
 
     /** Without a subscription, the turn of the other manager may end unnoticed, so the pause is short. */
     private void pauseForWaitingManager(Duration timeToAsk, long now) {
-        Turns.Pause pause = hasSignals() && !turns.assumesDeadManager(now) ? Turns.Pause.LONG : Turns.Pause.SHORT;
+        Turns.Pause pause = hasSignals() && !turns.assumesDeadManager() ? Turns.Pause.LONG : Turns.Pause.SHORT;
         long longest = engineSettings.handovers().pauseForNotifiedManager().toNanos();
         long nanos = pause == Turns.Pause.LONG ? longest : Math.min(Checks.saturatedNanos(timeToAsk), longest);
         turns.pauseStarted(pause, now);
@@ -291,7 +291,7 @@ final class HeadSchedule {
      */
     private void pauseForOtherManagers(Optional<ReleaseOutcome> outcome, long now) {
         boolean storeHasNotified = hasSignals() && outcome.equals(Optional.of(ReleaseOutcome.RELEASED));
-        awaitsOtherManager = storeHasNotified && !turns.assumesDeadManager(now);
+        awaitsOtherManager = storeHasNotified && !turns.assumesDeadManager();
         turns.pauseStarted(awaitsOtherManager ? Turns.Pause.LONG : Turns.Pause.NONE, now);
         Duration pause = awaitsOtherManager
                 ? engineSettings.handovers().pauseForNotifiedManager()
@@ -312,7 +312,7 @@ final class HeadSchedule {
     /** The store signalled a release. */
     void signalled(long now) {
         if (!ignoresSignals) {
-            turns.pauseUsed(now);
+            turns.pauseUsed();
             requestAfterSignal(now);
         }
     }

@@ -2,6 +2,7 @@
 package io.polylock.internal.queue;
 
 import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.EngineSettings;
 import java.time.Duration;
 import java.util.Optional;
@@ -32,8 +33,7 @@ final class PollInterval {
 
     Duration next() {
         Duration current = interval;
-        Duration doubled = current.multipliedBy(2);
-        interval = doubled.compareTo(polling.max()) < 0 ? doubled : polling.max();
+        interval = Durations.min(current.multipliedBy(2), polling.max());
         return current;
     }
 
@@ -44,8 +44,7 @@ final class PollInterval {
             return; // These values stay the same while time passes.
         }
         if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > ROUNDING_NANOS) {
-            Duration shorter = interval.dividedBy(DIVISOR);
-            interval = shorter.compareTo(polling.first()) > 0 ? shorter : polling.first();
+            interval = Durations.max(interval.dividedBy(DIVISOR), polling.first());
         }
         latestExpiry = OptionalLong.of(answeredNanos + ttlNanos);
     }

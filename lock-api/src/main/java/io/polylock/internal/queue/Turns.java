@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
+import io.polylock.internal.support.RecentValues;
 import io.polylock.spi.LockName;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What a queue knows about the other managers that wait for its lock: whether there are any, and whether they use their turns.
@@ -30,13 +32,13 @@ final class Turns {
     }
 
     private final LockName name;
-    private final SilentManagers silentManagers;
+    private final RecentValues<Boolean> silentManagers;
     private int releasesWithoutOthers = RELEASES_UNTIL_ALONE;
     private Pause pause = Pause.NONE;
     private long pauseStart;
     private int usedShortPauses;
 
-    Turns(LockName name, SilentManagers silentManagers) {
+    Turns(LockName name, RecentValues<Boolean> silentManagers) {
         this.name = name;
         this.silentManagers = silentManagers;
     }
@@ -55,8 +57,8 @@ final class Turns {
         pause = Pause.NONE;
     }
 
-    boolean assumesDeadManager(long now) {
-        return silentManagers.contains(name, now);
+    boolean assumesDeadManager() {
+        return silentManagers.get(name).isPresent();
     }
 
     void pauseStarted(Pause started, long now) {
@@ -70,9 +72,9 @@ final class Turns {
     }
 
     /** Another manager holds the lock or has released it. */
-    void pauseUsed(long now) {
+    void pauseUsed() {
         if (pause == Pause.SHORT && ++usedShortPauses >= USED_PAUSES_UNTIL_ALIVE) {
-            silentManagers.remove(name);
+            silentManagers.set(name, Optional.empty());
         }
         pause = Pause.NONE;
     }
@@ -80,7 +82,7 @@ final class Turns {
     /** This manager has acquired the lock. */
     void acquired(long now) {
         if (pause == Pause.LONG && now - pauseStart >= NOTIFIED_MANAGER_DEAD_NANOS) {
-            silentManagers.add(name, now);
+            silentManagers.set(name, Optional.of(true));
         }
         if (pause != Pause.NONE) {
             usedShortPauses = 0;

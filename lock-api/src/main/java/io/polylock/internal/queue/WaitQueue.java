@@ -265,7 +265,7 @@ public final class WaitQueue {
      */
     boolean continues(HandoverSeries series, long now) {
         boolean isTurnOver =
-                series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT && takesTurns() && !turns.assumesDeadManager(now);
+                series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT && takesTurns() && !turns.assumesDeadManager();
         return series.mayContinue(now, engineSettings)
                 && isWriterFirst()
                 && first().filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)

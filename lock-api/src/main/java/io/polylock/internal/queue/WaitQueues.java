@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
@@ -8,6 +9,7 @@ import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.Waiter.State;
+import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
@@ -37,12 +39,18 @@ public final class WaitQueues {
     private final LockClock clock;
     private final SharedTimer timer;
     private final EngineSettings engineSettings;
-    private final SilentManagers silentManagers;
+
+    /** The locks for which a notified manager has not asked recently. This outlasts their queues. */
+    private final RecentValues<Boolean> silentManagers;
+
+    @GuardedBy("this")
     private final Map<LockName, WaitQueue> queues = new HashMap<>();
 
     /** Has no readers. The store signals the end of their group, as if another manager held the lock. */
+    @GuardedBy("this")
     private final Map<LockName, ActiveLease> ownLeases = new HashMap<>();
 
+    @GuardedBy("this")
     private final Map<LockName, Set<ActiveLease>> ownReaders = new HashMap<>();
 
     /** The consequences of a change of a queue, which must run outside the monitor. */
@@ -64,7 +72,8 @@ public final class WaitQueues {
         this.clock = clock;
         this.timer = timer;
         this.engineSettings = engineSettings;
-        this.silentManagers = new SilentManagers(engineSettings.handovers().shortPausePeriod());
+        this.silentManagers =
+                new RecentValues<>(clock, engineSettings.handovers().shortPausePeriod());
     }
 
     /** Adds a waiter to the queue of its lock, unless it has given up already. */
@@ -83,18 +92,18 @@ public final class WaitQueues {
         }
     }
 
-    private List<Waiter> admitReaders(WaitQueue queue) {
+    private synchronized List<Waiter> admitReaders(WaitQueue queue) {
         return queue.admitReaders(ownReaders.getOrDefault(queue.name, Set.of()).size());
     }
 
-    private WaitQueue newQueue(LockName name) {
+    private synchronized WaitQueue newQueue(LockName name) {
         WaitQueue queue = new WaitQueue(name, engineSettings, new Turns(name, silentManagers), clock);
         markHeldByThisManager(queue);
         return queue;
     }
 
     /** Does nothing if the lease has ended in the meantime. Otherwise the queue would wait for the end of a lease that is over. */
-    private void markHeldByThisManager(WaitQueue queue) {
+    private synchronized void markHeldByThisManager(WaitQueue queue) {
         if (ownLeases.containsKey(queue.name)) {
             queue.heldByThisManager(now());
         }
@@ -138,12 +147,12 @@ public final class WaitQueues {
                 .orElse(Duration.ZERO);
     }
 
-    private Effects removeGranted(Waiter waiter) {
+    private synchronized Effects removeGranted(Waiter waiter) {
         queueOf(waiter).ifPresent(queue -> {
             queue.granted(waiter, now());
             markHeldByThisManager(queue);
         });
-        return remove(waiter, queue -> ownLeases.containsKey(waiter.name()) && queue.takesTurns());
+        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.takesTurns());
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -160,7 +169,7 @@ public final class WaitQueues {
         return Optional.empty();
     }
 
-    private Effects remove(Waiter waiter, Predicate<WaitQueue> staysEmpty) {
+    private synchronized Effects remove(Waiter waiter, Predicate<WaitQueue> staysEmpty) {
         Optional<WaitQueue> queue = queueOf(waiter);
         if (queue.isEmpty()) {
             return Effects.NONE;
@@ -172,7 +181,7 @@ public final class WaitQueues {
         return staysEmpty.test(queue.get()) ? removeLater(queue.get()) : removeNow(queue.get());
     }
 
-    private Effects removeNow(WaitQueue empty) {
+    private synchronized Effects removeNow(WaitQueue empty) {
         empty.planRemoval(Optional.empty());
         return queues.remove(empty.name, empty) ? new Effects(List.of(), empty.subscription()) : Effects.NONE;
     }
@@ -396,7 +405,7 @@ public final class WaitQueues {
         return queues.size();
     }
 
-    private Optional<WaitQueue> queueOf(Waiter waiter) {
+    private synchronized Optional<WaitQueue> queueOf(Waiter waiter) {
         boolean isQueued = waiter.state == State.QUEUED || waiter.state == State.HANDOVER_PENDING;
         return isQueued ? Optional.ofNullable(queues.get(waiter.name())) : Optional.empty();
     }

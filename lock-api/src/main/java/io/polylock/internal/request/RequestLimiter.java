@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.request;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockName;
 import java.util.ArrayDeque;
@@ -38,10 +39,16 @@ final class RequestLimiter {
     private final Executor threads;
     private final IntSupplier limit;
 
-    // guarded by this
+    @GuardedBy("this")
     private final Map<LockName, Share> shares = new HashMap<>();
+
+    @GuardedBy("this")
     private final Set<Share> turns = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private int running;
+
+    @GuardedBy("this")
     private boolean starting;
 
     /** @param limit at least one; may change at any time */
@@ -121,7 +128,7 @@ final class RequestLimiter {
         return next.map(this::take);
     }
 
-    private Task take(Share share) {
+    private synchronized Task take(Share share) {
         Task task = new Task(share, share.waiting.remove());
         running++;
         share.running++;

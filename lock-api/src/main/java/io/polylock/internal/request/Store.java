@@ -13,9 +13,11 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.RenewResult;
 import io.polylock.spi.ResendingClient;
 import io.polylock.spi.Sharding;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -53,6 +55,21 @@ public final class Store {
 
     public Ownership renew(LockRequest request) {
         return send(request, LockBackend::renew, ReadLeases::renewRead);
+    }
+
+    /** Sends several requests only if their mode has {@link #batchRenewal}. */
+    public List<RenewResult> renewAll(List<LockRequest> requests) {
+        if (requests.size() <= 1) {
+            return requests.isEmpty() ? List.of() : List.of(new RenewResult.Answered(renew(requests.get(0))));
+        }
+        List<RenewResult> results =
+                batchRenewal(requests.get(0).mode()).orElseThrow().renewAll(requests);
+        if (results.size() != requests.size()) {
+            throw new LockBackendException(
+                    Outcome.UNKNOWN,
+                    "the backend gave " + results.size() + " results for " + requests.size() + " renewals");
+        }
+        return results;
     }
 
     Ownership release(LockRequest request) {

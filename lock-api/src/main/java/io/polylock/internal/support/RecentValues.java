@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
-import io.polylock.spi.Deadline;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Iterator;
@@ -15,21 +16,31 @@ import java.util.Optional;
  */
 public final class RecentValues<T> {
 
-    private static final Duration KEPT_FOR = Duration.ofMillis(500);
+    private final LockClock clock;
+    private final Duration keptFor;
 
     /** By {@link Fingerprint}. The oldest entry comes first. */
+    @GuardedBy("this")
     private final Map<Long, Entry<T>> entries = new LinkedHashMap<>();
 
-    private record Entry<T>(T value, Deadline end) {}
+    private record Entry<T>(T value, long setNanos) {}
 
-    public RecentValues() {}
+    /** Keeps each value for 500 ms of real time. */
+    public RecentValues() {
+        this(LockClock.system(), Duration.ofMillis(500));
+    }
+
+    public RecentValues(LockClock clock, Duration keptFor) {
+        this.clock = clock;
+        this.keptFor = keptFor;
+    }
 
     /** Replaces the value of a lock, or removes it. */
     public synchronized void set(LockName name, Optional<T> value) {
         dropOld();
         long key = Fingerprint.of(name);
         entries.remove(key);
-        value.ifPresent(present -> entries.put(key, new Entry<>(present, Deadline.in(KEPT_FOR))));
+        value.ifPresent(present -> entries.put(key, new Entry<>(present, clock.nanoTime())));
     }
 
     public synchronized Optional<T> get(LockName name) {
@@ -37,12 +48,12 @@ public final class RecentValues<T> {
         return Optional.ofNullable(entries.get(Fingerprint.of(name))).map(Entry::value);
     }
 
-    private void dropOld() {
+    private synchronized void dropOld() {
         if (entries.isEmpty()) {
             return;
         }
         Iterator<Entry<T>> oldest = entries.values().iterator();
-        while (oldest.hasNext() && oldest.next().end().hasPassed()) {
+        while (oldest.hasNext() && clock.nanoTime() - oldest.next().setNanos() >= keptFor.toNanos()) {
             oldest.remove();
         }
     }

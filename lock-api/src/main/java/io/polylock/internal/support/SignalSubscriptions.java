@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -20,8 +21,10 @@ import java.util.function.Predicate;
  */
 public final class SignalSubscriptions {
 
-    // guarded by this
+    @GuardedBy("this")
     private final Map<String, LockState> locks = new HashMap<>();
+
+    @GuardedBy("this")
     private long signals;
 
     /** One subscription. Compared by identity, because a listener may subscribe twice. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -26,8 +27,13 @@ public final class WarningLog {
     private final LockClock clock;
     private final LockClock.Workers workers;
     private final Executor summaries;
+
+    @GuardedBy("this")
     private final Map<Object, Long> firstNanos = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<Object, Repeats> repeated = new HashMap<>();
+
     private volatile Health health = Health.GOOD;
 
     private enum Health {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.undo;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockEvent.UndoStep;
 import io.polylock.LockMode;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
@@ -54,9 +56,16 @@ public final class UndoQueue {
     private final WarningLog warnings;
     private final ServerLimiters limiters;
     private final Set<String> answeringServers = ConcurrentHashMap.newKeySet();
+
+    @GuardedBy("this")
     private final Map<OwnerToken, Entry> entries = new LinkedHashMap<>();
+
+    @GuardedBy("this")
     private final Map<LockName, Set<Entry>> entriesPerLock = new HashMap<>();
+
+    @GuardedBy("this")
     private final Map<String, Integer> entriesPerServer = new HashMap<>();
+
     private volatile boolean closed;
 
     /** @param sender must not block the threads */
@@ -87,12 +96,12 @@ public final class UndoQueue {
 
     /** Starts to undo an acquire request that the store may have granted, unless its undo is running already. */
     public void addAttempt(Slot slot, LockRequest request) {
-        start(newEntry(slot, request, Optional.empty(), Urgency.MAY_BE_TAKEN));
+        start(new Entry(slot, request, Optional.empty(), Urgency.MAY_BE_TAKEN));
     }
 
     /** Starts to release a lock that the store has granted, unless its undo is running already. */
     public void addGrant(Slot slot, LockRequest request) {
-        start(newEntry(slot, request, Optional.empty(), Urgency.TAKEN));
+        start(new Entry(slot, request, Optional.empty(), Urgency.TAKEN));
     }
 
     /**
@@ -101,18 +110,13 @@ public final class UndoQueue {
      * of the giver, which does not know the next owner.
      */
     public void addHandover(Slot slot, LockRequest giver, LockRequest nextOwner) {
-        start(newEntry(slot, giver, Optional.of(nextOwner), Urgency.TAKEN));
-    }
-
-    private Entry newEntry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
-        String server = sender.store().serverOf(request.name());
-        return new Entry(slot, request, server, nextOwner, urgency, clock.nanoTime());
+        start(new Entry(slot, giver, Optional.of(nextOwner), Urgency.TAKEN));
     }
 
     private void start(Entry entry) {
         Optional<Entry> dropped;
         Optional<Entry> running;
-        synchronized (entries) {
+        synchronized (this) {
             running = Optional.ofNullable(entries.get(entry.request.owner()));
             if (closed || (running.isPresent() && entry.nextOwner.isEmpty())) {
                 return;
@@ -139,26 +143,24 @@ public final class UndoQueue {
      * The undo to drop if a server has too many: the newest of the least urgent ones, because the first requests of an
      * outage are the most likely to have arrived.
      */
-    private Optional<Entry> surplus(String server) {
+    private synchronized Optional<Entry> surplus(String server) {
         if (running(server) <= settings.capacity()) {
             return Optional.empty();
         }
         return entries.values().stream()
                 .filter(entry -> entry.server.equals(server))
-                .reduce((older, newer) -> older.isLessUrgentThan(newer) ? older : newer);
+                .reduce((older, newer) -> older.urgency.compareTo(newer.urgency) < 0 ? older : newer);
     }
 
     /** Returns false if the undo has ended before. */
-    private boolean remove(Entry entry) {
-        synchronized (entries) {
-            boolean wasRunning = entries.remove(entry.request.owner(), entry);
-            if (wasRunning) {
-                entriesPerServer.merge(entry.server, -1, Integer::sum);
-                entriesPerLock.computeIfPresent(
-                        entry.request.name(), (name, all) -> all.remove(entry) && all.isEmpty() ? null : all);
-            }
-            return wasRunning;
+    private synchronized boolean remove(Entry entry) {
+        boolean wasRunning = entries.remove(entry.request.owner(), entry);
+        if (wasRunning) {
+            entriesPerServer.merge(entry.server, -1, Integer::sum);
+            entriesPerLock.computeIfPresent(
+                    entry.request.name(), (name, all) -> all.remove(entry) && all.isEmpty() ? null : all);
         }
+        return wasRunning;
     }
 
     private void reportDropped(Entry entry) {
@@ -174,10 +176,8 @@ public final class UndoQueue {
         return settings.budget() - running(server);
     }
 
-    private int running(String server) {
-        synchronized (entries) {
-            return entriesPerServer.getOrDefault(server, 0);
-        }
+    private synchronized int running(String server) {
+        return entriesPerServer.getOrDefault(server, 0);
     }
 
     /** Returns whether a request that excludes a lease of this slot may hold its lock, and the store keeps its undo from ending. */
@@ -201,17 +201,15 @@ public final class UndoQueue {
                                 .anyMatch(request -> request.owner().toString().equals(holder.ownerHint())));
     }
 
-    private boolean hasEntry(LockName name, Predicate<Entry> condition) {
-        synchronized (entries) {
-            Set<Entry> ofLock = entriesPerLock.get(name);
-            return ofLock != null && ofLock.stream().anyMatch(condition);
-        }
+    private synchronized boolean hasEntry(LockName name, Predicate<Entry> condition) {
+        Set<Entry> ofLock = entriesPerLock.get(name);
+        return ofLock != null && ofLock.stream().anyMatch(condition);
     }
 
     /** Sends the releases of all running undos now, because a closing manager cannot wait for their timers. Unanswered ones come first. */
     public List<CompletableFuture<Ownership>> sendAll() {
         Map<Boolean, List<Entry>> byAnswer;
-        synchronized (entries) {
+        synchronized (this) {
             byAnswer = entries.values().stream()
                     .collect(Collectors.partitioningBy(entry -> entry.urgency == Urgency.RELEASED_ONCE));
         }
@@ -226,7 +224,7 @@ public final class UndoQueue {
     /** Gives up all running undos. The locks are free at the end of their TTL. */
     public void close() {
         List<Entry> running;
-        synchronized (entries) {
+        synchronized (this) {
             closed = true;
             running = List.copyOf(entries.values());
             entries.clear();
@@ -246,7 +244,7 @@ public final class UndoQueue {
                 if (failure == null) {
                     answered(entry, sentNanos);
                 } else {
-                    failed(entry, failure);
+                    retryOrGiveUp(entry, failure);
                 }
             });
         });
@@ -263,38 +261,28 @@ public final class UndoQueue {
                 });
     }
 
-    private void executeLater(Entry entry, Duration delay) {
-        workers.after(delay, () -> execute(entry));
-    }
-
-    private boolean isRunning(Entry entry) {
-        synchronized (entries) {
-            return entry.equals(entries.get(entry.request.owner()));
-        }
-    }
-
-    private void failed(Entry entry, Throwable failure) {
-        SafeLog.log(
-                Level.DEBUG, () -> "a release to undo a request for '" + entry.request.name() + "' failed", failure);
-        retryOrGiveUp(entry);
+    private synchronized boolean isRunning(Entry entry) {
+        return entry.equals(entries.get(entry.request.owner()));
     }
 
     private void answered(Entry entry, long sentNanos) {
         warnings.answered();
-        boolean done = entry.isSecondAnswer(sentNanos, answerWithin.toNanos());
+        boolean done = entry.isSecondAnswer(sentNanos);
         entry.takeNextOwner().ifPresent(next -> addGrant(entry.slot, next));
         if (done) {
             end(entry, UndoStep.DONE);
         } else {
-            executeLater(entry, answerWithin);
+            workers.after(answerWithin, () -> execute(entry));
         }
     }
 
     /** Gives up after twice the TTL, because then also a request that arrived late has expired in the store. */
-    private void retryOrGiveUp(Entry entry) {
+    private void retryOrGiveUp(Entry entry, Throwable failure) {
+        SafeLog.log(
+                Level.DEBUG, () -> "a release to undo a request for '" + entry.request.name() + "' failed", failure);
         long giveUpNanos = 2 * (entry.request.ttl().toNanos() + answerWithin.toNanos());
         if (clock.nanoTime() - entry.startNanos < giveUpNanos) {
-            executeLater(entry, entry.nextBackoff(settings));
+            workers.after(entry.nextBackoff(), () -> execute(entry));
         } else {
             entry.takeNextOwner().ifPresent(next -> addAttempt(entry.slot, next));
             end(entry, UndoStep.GIVEN_UP);
@@ -315,30 +303,23 @@ public final class UndoQueue {
     }
 
     /** The undo of one request. Changed by one thread at a time. */
-    private static final class Entry {
+    private final class Entry {
 
         private final Slot slot;
         private final LockRequest request;
         private final String server;
-        private final long startNanos;
+        private final long startNanos = clock.nanoTime();
         private volatile Optional<LockRequest> nextOwner;
         private volatile Urgency urgency;
         private long firstSentNanos;
         private volatile Duration backoff = Duration.ZERO;
 
-        Entry(
-                Slot slot,
-                LockRequest request,
-                String server,
-                Optional<LockRequest> nextOwner,
-                Urgency urgency,
-                long startNanos) {
-            this.server = server;
+        Entry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
+            this.server = sender.store().serverOf(request.name());
             this.urgency = urgency;
             this.slot = slot;
             this.request = request;
             this.nextOwner = nextOwner;
-            this.startNanos = startNanos;
         }
 
         boolean hasFailed() {
@@ -349,10 +330,6 @@ public final class UndoQueue {
             return Stream.concat(Stream.of(request), nextOwner.stream());
         }
 
-        boolean isLessUrgentThan(Entry other) {
-            return urgency.compareTo(other.urgency) < 0;
-        }
-
         Optional<LockRequest> takeNextOwner() {
             Optional<LockRequest> taken = nextOwner;
             nextOwner = Optional.empty();
@@ -360,18 +337,18 @@ public final class UndoQueue {
         }
 
         /** Returns false for the first answer, and for answers to releases that were sent too soon after it. */
-        boolean isSecondAnswer(long sentNanos, long apartNanos) {
+        boolean isSecondAnswer(long sentNanos) {
             if (urgency == Urgency.RELEASED_ONCE) {
-                return sentNanos - firstSentNanos >= apartNanos;
+                return sentNanos - firstSentNanos >= answerWithin.toNanos();
             }
             urgency = Urgency.RELEASED_ONCE;
             firstSentNanos = sentNanos;
             return false;
         }
 
-        Duration nextBackoff(EngineSettings.Undo settings) {
+        Duration nextBackoff() {
             Duration doubled = backoff.isZero() ? settings.firstRetryDelay() : backoff.multipliedBy(2);
-            backoff = doubled.compareTo(settings.maxRetryDelay()) > 0 ? settings.maxRetryDelay() : doubled;
+            backoff = Durations.min(doubled, settings.maxRetryDelay());
             return backoff;
         }
     }
