@@ -8,11 +8,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** The kinds of calls. The tests of capacity and isolation run for each. */
-enum CallKind {
+public enum CallKind {
     BLOCKING,
     ASYNCHRONOUS;
 
-    CompletableFuture<Lease> acquire(VirtualClock clock, DistributedLock lock, Duration wait) {
+    public CompletableFuture<Lease> acquire(VirtualClock clock, DistributedLock lock, Duration wait) {
         return switch (this) {
             case BLOCKING -> clock.fork(() -> lock.acquire(wait));
             case ASYNCHRONOUS -> lock.acquireAsync(wait);

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The rules on capacity and isolation, for each kind of lease and each kind of call, on a store that is 10 ms away. */
 @Tag("slow")
-class CapacityTest {
+public class CapacityTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -41,7 +41,7 @@ class CapacityTest {
     private final LockManager manager =
             LockManager.of(store, new ManagerOptions("me", EngineFixture.TIMEOUT, Duration.ZERO, clock, List.of()));
 
-    static Stream<Arguments> kinds() {
+    public static Stream<Arguments> kinds() {
         return Stream.of(LeaseKind.values())
                 .flatMap(lease -> Stream.of(CallKind.values()).map(call -> Arguments.of(lease, call)));
     }

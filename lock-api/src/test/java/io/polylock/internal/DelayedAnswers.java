@@ -18,20 +18,20 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Gives a backend {@link AsyncRequests}: each request reaches it after a delay on the clock, and no thread waits meanwhile. */
-final class DelayedAnswers extends DelegatingBackend {
+public final class DelayedAnswers extends DelegatingBackend {
 
-    final AtomicInteger inFlight = new AtomicInteger();
-    final AtomicInteger mostInFlight = new AtomicInteger();
-    final AtomicInteger sent = new AtomicInteger();
+    public final AtomicInteger inFlight = new AtomicInteger();
+    public final AtomicInteger mostInFlight = new AtomicInteger();
+    public final AtomicInteger sent = new AtomicInteger();
 
-    volatile Duration delay = Duration.ofMillis(2);
+    public volatile Duration delay = Duration.ofMillis(2);
 
     /** The locks whose requests get no answer. */
-    volatile Predicate<LockName> silent = name -> false;
+    public volatile Predicate<LockName> silent = name -> false;
 
     private final LockClock.Workers network;
 
-    DelayedAnswers(LockBackend store, LockClock clock) {
+    public DelayedAnswers(LockBackend store, LockClock clock) {
         super(store);
         this.network = clock.newWorkers("network");
     }

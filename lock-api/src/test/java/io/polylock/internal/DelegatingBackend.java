@@ -13,7 +13,7 @@ public class DelegatingBackend implements LockBackend {
 
     protected final LockBackend delegate;
 
-    protected DelegatingBackend(LockBackend delegate) {
+    public DelegatingBackend(LockBackend delegate) {
         this.delegate = delegate;
     }
 

@@ -25,20 +25,20 @@ import java.util.function.Supplier;
  * A client of the memory store whose requests and signals take virtual time. A signal takes longer than a request, as on PostgreSQL, so
  * a manager that asks right after its release overtakes the signalled one.
  */
-final class DistantClient extends DelegatingBackend {
+public final class DistantClient extends DelegatingBackend {
 
-    static final Duration ONE_WAY = Duration.ofNanos(100_000);
+    public static final Duration ONE_WAY = Duration.ofNanos(100_000);
     private static final Duration SIGNAL = Duration.ofMillis(1);
 
-    final AtomicInteger requests = new AtomicInteger();
-    final AtomicInteger subscriptions = new AtomicInteger();
+    public final AtomicInteger requests = new AtomicInteger();
+    public final AtomicInteger subscriptions = new AtomicInteger();
 
     private final VirtualClock clock;
     private final LockClock.Workers network;
     private final ReleaseSignals signals;
     private final Features features = new Features();
 
-    DistantClient(MemoryStore store, VirtualClock clock) {
+    public DistantClient(MemoryStore store, VirtualClock clock) {
         super(MemoryLockBackend.of(store));
         this.clock = clock;
         this.network = clock.newWorkers("network");

@@ -80,12 +80,12 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Creates a manager on a store that does not have these features. */
-    EngineFixture(Set<Class<? extends BackendFeature>> missing) {
+    public EngineFixture(Set<Class<? extends BackendFeature>> missing) {
         this(clock -> clock, missing, backend -> backend, EngineSettings.DEFAULTS);
     }
 
     /** Creates a manager on a store with several servers. */
-    EngineFixture(Set<Class<? extends BackendFeature>> missing, Sharding sharding) {
+    public EngineFixture(Set<Class<? extends BackendFeature>> missing, Sharding sharding) {
         this(
                 clock -> clock,
                 missing,
@@ -93,7 +93,7 @@ public final class EngineFixture implements AutoCloseable {
                 EngineSettings.DEFAULTS);
     }
 
-    static EngineFixture withoutFeature(Class<? extends BackendFeature> missing) {
+    public static EngineFixture withoutFeature(Class<? extends BackendFeature> missing) {
         return new EngineFixture(Set.of(missing));
     }
 
@@ -108,7 +108,7 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Creates a manager that uses a wrapper of the virtual clock. */
-    EngineFixture(Function<VirtualClock, LockClock> engineClock, LockListener... listeners) {
+    public EngineFixture(Function<VirtualClock, LockClock> engineClock, LockListener... listeners) {
         this(engineClock, Set.of(), backend -> backend, EngineSettings.DEFAULTS, listeners);
     }
 
@@ -132,7 +132,7 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Returns queues that do not belong to the manager. */
-    WaitQueues newWaitQueues() {
+    public WaitQueues newWaitQueues() {
         return new WaitQueues(clock, new SharedTimer(clock, clock.newWorkers("queues")), EngineSettings.DEFAULTS);
     }
 
@@ -175,7 +175,7 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Reads the names of the taken locks and permits from the store, up to one page. */
-    List<String> takenLocks() {
+    public List<String> takenLocks() {
         Inspection.Page page = otherClient
                 .feature(Inspection.class)
                 .orElseThrow()
@@ -214,14 +214,14 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Starts a call of {@code acquire} that waits for the lock. */
-    CompletableFuture<Lease> startWaiter(Duration wait) {
+    public CompletableFuture<Lease> startWaiter(Duration wait) {
         CompletableFuture<Lease> waiter = clock.fork(() -> lock.acquire(wait));
         clock.advance(Duration.ZERO); // the call is in the queue before the next one starts
         return waiter;
     }
 
     /** Starts code on a thread that the test can interrupt. */
-    <T> InterruptibleCall<T> startInterruptible(Callable<T> code) {
+    public <T> InterruptibleCall<T> startInterruptible(Callable<T> code) {
         CompletableFuture<Thread> thread = new CompletableFuture<>();
         CompletableFuture<T> result = clock.fork(() -> {
             thread.complete(Thread.currentThread());
@@ -231,9 +231,10 @@ public final class EngineFixture implements AutoCloseable {
     }
 
     /** Code that runs on a thread of the virtual clock. */
-    record InterruptibleCall<T>(VirtualClock clock, CompletableFuture<Thread> thread, CompletableFuture<T> result) {
+    public record InterruptibleCall<T>(
+            VirtualClock clock, CompletableFuture<Thread> thread, CompletableFuture<T> result) {
 
-        void interrupt() {
+        public void interrupt() {
             clock.interrupt(thread.join());
         }
     }

@@ -12,9 +12,9 @@ public enum LeaseKind {
     PERMIT;
 
     /** More than the misses after which a search probes the other permits. */
-    static final int PERMITS = 8;
+    public static final int PERMITS = 8;
 
-    int mostHolders() {
+    public int mostHolders() {
         return switch (this) {
             case EXCLUSIVE -> 1;
             case READER -> ReadLeases.MAX_READERS;
@@ -22,7 +22,7 @@ public enum LeaseKind {
         };
     }
 
-    DistributedLock of(DistributedLock lock) {
+    public DistributedLock of(DistributedLock lock) {
         return switch (this) {
             case EXCLUSIVE -> lock;
             case READER -> lock.withMode(LockMode.READ);

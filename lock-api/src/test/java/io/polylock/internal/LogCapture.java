@@ -9,23 +9,23 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /** Records the log messages of the library until it is closed, instead of printing them. */
-final class LogCapture extends Handler implements AutoCloseable {
+public final class LogCapture extends Handler implements AutoCloseable {
 
     private final Logger logger = Logger.getLogger("io.polylock");
     private final Level before = logger.getLevel();
     private final List<LogRecord> records = new CopyOnWriteArrayList<>();
 
-    LogCapture() {
+    public LogCapture() {
         logger.setLevel(Level.INFO);
         logger.setUseParentHandlers(false);
         logger.addHandler(this);
     }
 
-    List<String> messages() {
+    public List<String> messages() {
         return records.stream().map(LogRecord::getMessage).toList();
     }
 
-    List<Throwable> causes() {
+    public List<Throwable> causes() {
         return records.stream().map(LogRecord::getThrown).toList();
     }
 

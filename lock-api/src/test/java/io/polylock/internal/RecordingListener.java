@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class RecordingListener implements LockListener {
 
     public final List<LockEvent> events = new CopyOnWriteArrayList<>();
-    final Set<Thread> threads = ConcurrentHashMap.newKeySet();
+    public final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
     private void add(LockEvent event) {
         threads.add(Thread.currentThread());

@@ -38,17 +38,17 @@ public final class ScriptedBackend implements LockBackend {
 
     public final List<Call> acquires = new CopyOnWriteArrayList<>();
     public final List<Call> renewals = new CopyOnWriteArrayList<>();
-    final List<List<LockRequest>> batches = new CopyOnWriteArrayList<>();
+    public final List<List<LockRequest>> batches = new CopyOnWriteArrayList<>();
     public final List<Call> releases = new CopyOnWriteArrayList<>();
-    final List<Call> handOvers = new CopyOnWriteArrayList<>();
-    final List<Call> reads = new CopyOnWriteArrayList<>();
-    final List<Call> holdBacks = new CopyOnWriteArrayList<>();
-    final AtomicInteger inspections = new AtomicInteger();
-    final AtomicInteger closeCalls = new AtomicInteger();
+    public final List<Call> handOvers = new CopyOnWriteArrayList<>();
+    public final List<Call> reads = new CopyOnWriteArrayList<>();
+    public final List<Call> holdBacks = new CopyOnWriteArrayList<>();
+    public final AtomicInteger inspections = new AtomicInteger();
+    public final AtomicInteger closeCalls = new AtomicInteger();
 
     /** The requests that a script is called for, also while other threads send requests. */
     @SuppressWarnings("ThreadLocalUsage") // one for each backend, so that tests share nothing
-    final ThreadLocal<List<LockRequest>> requestsOfThread = ThreadLocal.withInitial(List::of);
+    public final ThreadLocal<List<LockRequest>> requestsOfThread = ThreadLocal.withInitial(List::of);
 
     private final MemoryLockBackend store;
     private final LockClock clock;
@@ -67,14 +67,14 @@ public final class ScriptedBackend implements LockBackend {
         this(store, clock, Set.of());
     }
 
-    ScriptedBackend(MemoryLockBackend store, LockClock clock, Set<Class<? extends BackendFeature>> missing) {
+    public ScriptedBackend(MemoryLockBackend store, LockClock clock, Set<Class<? extends BackendFeature>> missing) {
         this.store = store;
         this.clock = clock;
         this.missing = missing;
     }
 
     /** Returns the last element, such as the request that a script is called for. */
-    static <T> T last(List<T> list) {
+    public static <T> T last(List<T> list) {
         return list.get(list.size() - 1);
     }
 
@@ -91,7 +91,7 @@ public final class ScriptedBackend implements LockBackend {
         renewScript = script;
     }
 
-    void onRenewAll(Function<Supplier<List<RenewResult>>, List<RenewResult>> script) {
+    public void onRenewAll(Function<Supplier<List<RenewResult>>, List<RenewResult>> script) {
         renewAllScript = script;
     }
 
@@ -99,20 +99,20 @@ public final class ScriptedBackend implements LockBackend {
         releaseScript = script;
     }
 
-    void onHandOver(Function<Supplier<Acquisition>, Acquisition> script) {
+    public void onHandOver(Function<Supplier<Acquisition>, Acquisition> script) {
         handOverScript = script;
     }
 
-    void onClose(Runnable script) {
+    public void onClose(Runnable script) {
         closeScript = script;
     }
 
-    void onInspect(Runnable script) {
+    public void onInspect(Runnable script) {
         inspectScript = script;
     }
 
     /** Sets a script that gets the listener of each new subscription. */
-    void onWatch(Consumer<SignalListener> script) {
+    public void onWatch(Consumer<SignalListener> script) {
         watchScript = script;
     }
 

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.polylock.Lease;
+import io.polylock.LeaseLostException;
+import io.polylock.Leases;
+import io.polylock.LockBackendException;
+import io.polylock.LockTimeoutException;
+import io.polylock.internal.EngineFixture;
+import io.polylock.internal.ScriptedBackend;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.Inspection;
+import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class AcquireAllTest {
+
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final List<String> NAMES = List.of("c", "a", "b", "a");
+
+    @AutoClose
+    private final EngineFixture engineFixture = new EngineFixture();
+
+    private Leases acquireAll(Collection<String> names, Duration wait) throws InterruptedException {
+        return engineFixture.manager.acquireAll(names, wait);
+    }
+
+    private LockRequest acquireByOtherClient(String name, Duration ttl) {
+        LockRequest request =
+                new LockRequest(new LockName(name), OwnerToken.random(), "other client", ttl, EngineFixture.TIMEOUT);
+        assertThat(engineFixture.otherClient.tryAcquire(request)).isInstanceOf(Acquisition.Granted.class);
+        return request;
+    }
+
+    /** Returns the names of the locks that this manager holds in the store. */
+    private List<String> held() {
+        return engineFixture
+                .otherClient
+                .feature(Inspection.class)
+                .orElseThrow()
+                .list(Optional.empty(), Inspection.LARGEST_PAGE, EngineFixture.TIMEOUT)
+                .holders()
+                .stream()
+                .filter(holder -> holder.label().filter("me"::equals).isPresent())
+                .map(holder -> holder.name())
+                .sorted()
+                .toList();
+    }
+
+    private static List<String> numbered(int count) {
+        return IntStream.range(1_000, 1_000 + count).mapToObj(Integer::toString).toList();
+    }
+
+    private static List<String> names(List<ScriptedBackend.Call> calls) {
+        return calls.stream().map(call -> call.request().name().value()).toList();
+    }
+
+    @Test
+    void eachLockIsAcquiredAndReleasedOnceAndAShortWaitAsksInTheOrderOfTheNames() throws Exception {
+        Leases leases = acquireAll(NAMES, Duration.ofMillis(99));
+        assertThat(names(engineFixture.backend.acquires)).containsExactly("a", "b", "c");
+        assertThat(leases.all()).extracting(Lease::lockName).containsExactly("a", "b", "c");
+        assertThat(leases.all()).allSatisfy(lease -> assertThat(lease.isHeld()).isTrue());
+        leases.close();
+        assertThat(names(engineFixture.backend.releases)).containsExactlyInAnyOrder("c", "b", "a");
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void eachLockHasItsOwnLeaseAndFencingToken() throws Exception {
+        Leases leases = acquireAll(NAMES, HOUR);
+        Lease second = leases.lease("b");
+        assertThat(second.lockName()).isEqualTo("b");
+        assertThat(leases.all())
+                .allSatisfy(lease -> assertThat(lease.fencingToken()).isPresent());
+        second.release();
+        assertThat(held()).containsExactly("a", "c");
+        assertThatThrownBy(() -> leases.lease("d"))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("'d'");
+        leases.close();
+    }
+
+    @Test
+    void theOptionsApplyToEachLock() throws Exception {
+        Duration ttl = Duration.ofSeconds(7);
+        engineFixture
+                .manager
+                .acquireAll(NAMES, HOUR, lock -> lock.withTtl(ttl).withoutRenewal())
+                .close();
+        assertThat(engineFixture.backend.acquires)
+                .extracting(call -> call.request().ttl())
+                .containsExactly(ttl, ttl, ttl);
+    }
+
+    @Test
+    void aContendedLockReleasesTheOthersAtTheDeadline() throws Exception {
+        acquireByOtherClient("b", HOUR);
+        assertThat(engineFixture.failureOf(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
+                .isInstanceOfSatisfying(LockTimeoutException.class, e -> assertThat(e.lockName())
+                        .isEqualTo("b"));
+        assertThat(engineFixture.clock.nanoTime())
+                .isEqualTo(Duration.ofSeconds(3).toNanos());
+        assertThat(held()).isEmpty();
+        assertThat(names(engineFixture.backend.acquires)).containsOnlyOnce("c");
+    }
+
+    @Test
+    void allLocksShareOneDeadline() throws Exception {
+        acquireByOtherClient("a", Duration.ofSeconds(2));
+        acquireByOtherClient("b", Duration.ofSeconds(4));
+        assertThat(engineFixture.failureOf(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
+                .isInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.clock.nanoTime())
+                .isEqualTo(Duration.ofSeconds(3).toNanos());
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void locksAreNotRequestedAfterTheDeadline() throws Exception {
+        engineFixture.backend.onAcquire(step -> {
+            engineFixture.blockFor(Duration.ofSeconds(2));
+            return step.get();
+        });
+        assertThat(engineFixture.failureOf(() -> acquireAll(numbered(20), Duration.ofSeconds(3))))
+                .isInstanceOf(LockTimeoutException.class)
+                .hasMessage(
+                        "lock '1008' was not acquired within PT4S: earlier requests of the call used up the wait; wait longer");
+        assertThat(names(engineFixture.backend.acquires))
+                .as("two rounds of a blocking backend")
+                .containsExactlyInAnyOrderElementsOf(numbered(8));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aWaitOfZeroSendsOneRequestForEachLock() throws Exception {
+        acquireAll(NAMES, Duration.ZERO).close();
+        assertThat(engineFixture.backend.acquires).hasSize(3);
+        acquireByOtherClient("c", HOUR);
+        assertThatThrownBy(() -> acquireAll(NAMES, Duration.ZERO)).isInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.backend.acquires).hasSize(6);
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aLeaseThatIsLostDuringTheWaitFailsTheCall() throws Exception {
+        acquireByOtherClient("c", EngineFixture.TTL.multipliedBy(2));
+        assertThat(engineFixture.failureOf(
+                        () -> engineFixture.manager.acquireAll(NAMES, HOUR, lock -> lock.withoutRenewal())))
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lockName()).isIn("a", "b"));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aFailedCallWaitsForOneReleaseOnlyIfTheStoreDoesNotAnswer() throws Exception {
+        acquireByOtherClient("d", HOUR);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(EngineFixture.TIMEOUT);
+            throw ScriptedBackend.noAnswer();
+        });
+        Duration wait = Duration.ofSeconds(3);
+        assertThat(engineFixture.failureOf(() -> acquireAll(List.of("a", "b", "c", "d"), wait)))
+                .isInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.clock.nanoTime())
+                .isEqualTo(wait.plus(EngineFixture.TIMEOUT).toNanos());
+        engineFixture.backend.onRelease(Supplier::get);
+        engineFixture.clock.advance(Duration.ofSeconds(10));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void closingReleasesAllLocksBeforeItReportsTheLosses() throws Exception {
+        Leases leases = acquireAll(NAMES, HOUR);
+        engineFixture.store.evict("c");
+        engineFixture.store.evict("b");
+        assertThatThrownBy(leases::close)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lockName()).isEqualTo("c"))
+                .satisfies(e -> assertThat(e.getSuppressed()).hasSize(1));
+        assertThat(held()).isEmpty();
+        assertThatCode(leases::close).doesNotThrowAnyException();
+    }
+
+    @Test
+    void refusesInvalidInputBeforeAnyRequest() {
+        assertThatThrownBy(() -> acquireAll(List.of(), HOUR)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> acquireAll(List.of("a", " "), HOUR)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> acquireAll(NAMES, Duration.ofNanos(-1))).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() ->
+                        engineFixture.manager.acquireAll(NAMES, HOUR, lock -> lock.withTtl(Duration.ofMillis(50))))
+                .isInstanceOf(IllegalArgumentException.class);
+        assertThat(engineFixture.backend.acquires).isEmpty();
+    }
+
+    @Test
+    void closingWaitsForTwoTimeLimitsOnlyIfTheStoreDoesNotAnswer() throws Exception {
+        Leases leases = acquireAll(numbered(600), HOUR);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(EngineFixture.TIMEOUT);
+            throw ScriptedBackend.noAnswer();
+        });
+
+        engineFixture.run(() -> {
+            leases.close();
+            return true;
+        });
+
+        assertThat(engineFixture.clock.nanoTime()).isEqualTo(2 * EngineFixture.TIMEOUT.toNanos());
+        assertThat(leases.all()).noneMatch(Lease::isHeld);
+        engineFixture.backend.onRelease(Supplier::get);
+        engineFixture.clock.advance(Duration.ofSeconds(10));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aFailedCallSpendsOneTimeLimitOnSlowReleases() throws Exception {
+        acquireByOtherClient("1029", HOUR);
+        engineFixture.backend.onRelease(step -> {
+            engineFixture.blockFor(Duration.ofSeconds(1));
+            return step.get();
+        });
+
+        assertThat(engineFixture.failureOf(() -> acquireAll(numbered(30), Duration.ZERO)))
+                .isInstanceOf(LockTimeoutException.class);
+
+        assertThat(engineFixture.clock.nanoTime()).isEqualTo(EngineFixture.TIMEOUT.toNanos());
+        engineFixture.clock.advance(Duration.ofSeconds(3));
+        assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void aCallWhoseFirstLockHasUsedUpTheWaitTimesOutInsteadOfBlamingTheStore() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofMillis(990));
+        answerNoRequestFor("second");
+
+        assertThat(engineFixture.failureOf(() ->
+                        engineFixture.manager.acquireAll(List.of(EngineFixture.NAME, "second"), Duration.ofSeconds(1))))
+                .isInstanceOf(LockTimeoutException.class);
+        assertThat(engineFixture.failureOf(
+                        () -> engineFixture.manager.acquireAll(List.of("free", "second"), Duration.ofSeconds(1))))
+                .isInstanceOf(LockBackendException.class);
+    }
+
+    @Test
+    void aStoreThatIsSilentForALargePartOfTheWaitIsAFailure() throws Exception {
+        engineFixture.acquireByOtherClient(Duration.ofMillis(1_600));
+        answerNoRequestFor("second");
+
+        assertThat(engineFixture.failureOf(() ->
+                        engineFixture.manager.acquireAll(List.of(EngineFixture.NAME, "second"), Duration.ofSeconds(3))))
+                .isInstanceOf(LockBackendException.class);
+    }
+
+    private void answerNoRequestFor(String name) {
+        engineFixture.backend.onAcquire(step -> {
+            LockRequest request = engineFixture.backend.requestsOfThread.get().get(0);
+            if (request.name().value().equals(name)) {
+                engineFixture.blockFor(request.answerWithin());
+                throw ScriptedBackend.noAnswer();
+            }
+            return step.get();
+        });
+    }
+}
