@@ -407,7 +407,7 @@ final class MemoryRecords {
             long now = nowMicros();
             locks.values().removeIf(lock -> lock.expiresMicros <= now);
             groups.entrySet()
-                    .removeIf(group -> !locks.containsKey(group.getKey())
+                    .removeIf(group -> held(group.getKey()).isEmpty()
                             && group.getValue().heldBackFor(now).isEmpty());
             counters.values().removeIf(counter -> counter.keepUntilMicros <= now);
         }

@@ -36,7 +36,7 @@ import java.util.function.Function;
 public record AcquireAttempt(
         EngineContext context, LeaseFactory leaseFactory, ActiveLease.Releaser releaser, String label) {
 
-    /** @param timeLimit the time for the answer, which is shortened to the TTL if that is less */
+    /** Sends the request. Its time limit is shortened to the TTL if that is less. */
     public PendingStep<AttemptResult> start(
             RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext) {
         Duration ttl = options.requestTtl();

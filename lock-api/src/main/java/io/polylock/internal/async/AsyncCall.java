@@ -31,7 +31,7 @@ public final class AsyncCall<T> {
         this.futureCompleter = new CallerLoader().on(context.futureCompleter());
     }
 
-    /** @param acquisition starts after this method, so that the body runs on the thread that completes it */
+    /** Returns the result. The acquisition must start after this method, so that the body runs on the thread that completes it. */
     public CompletableFuture<T> startAfter(CompletableFuture<Lease> acquisition) {
         CompletableFuture<T> unusedResult = result.whenComplete((value, failure) -> acquisition.cancel(true));
         CompletableFuture<Lease> unused = acquisition.whenComplete((lease, failure) -> {
