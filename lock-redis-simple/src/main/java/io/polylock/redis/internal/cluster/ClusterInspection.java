@@ -5,7 +5,6 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.redis.MasterCursor;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.ScriptResult;
-import io.polylock.redis.internal.cluster.ClusterTopology.Master;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
@@ -14,6 +13,7 @@ import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.ScriptCalls;
+import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
@@ -72,17 +72,17 @@ public final class ClusterInspection implements Inspection {
         MasterCursor position = MasterCursor.of(after);
         executor.requireOpen();
         Deadline deadline = Deadline.in(answerWithin);
-        List<MasterCursor.Master> masters = cluster.topology().masters(deadline).stream()
+        List<MasterCursor.Master> masters = cluster.topology().masters(deadline).entrySet().stream()
                 .map(master -> new MasterCursor.Master(
-                        String.format(Locale.ROOT, "%05d", master.firstSlot()),
-                        master.address().toString(),
-                        cursor -> scan(master, calls.scanKeys(master.firstSlot(), cursor, limit), deadline)))
+                        String.format(Locale.ROOT, "%05d", master.getValue()),
+                        master.getKey().toString(),
+                        cursor -> scan(master.getKey(), calls.scanKeys(master.getValue(), cursor, limit), deadline)))
                 .toList();
         return position.read(masters, cluster.place(), lockKeys -> holders(lockKeys, deadline));
     }
 
-    private Object scan(Master master, Script.Call call, Deadline deadline) {
-        ScriptExecutor node = cluster.topology().node(master.address());
+    private Object scan(Host master, Script.Call call, Deadline deadline) {
+        ScriptExecutor node = cluster.topology().node(master);
         try {
             return node.run(call, QueueKind.ACQUIRE, deadline);
         } catch (LockBackendException e) {

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -179,12 +178,11 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     }
 
     private CompletableFuture<Void> runOnWorker(Runnable work) {
-        try {
-            return CompletableFuture.runAsync(work, threads.pool("cluster"));
-        } catch (RejectedExecutionException closedOrNoThread) {
-            work.run();
-            return CompletableFuture.completedFuture(null);
-        }
+        return CompletableFuture.runAsync(work, task -> {
+            if (!threads.tryExecute("cluster", task)) {
+                task.run();
+            }
+        });
     }
 
     /** Sends one script, and follows redirections until a node has run it. For one thread at a time. */

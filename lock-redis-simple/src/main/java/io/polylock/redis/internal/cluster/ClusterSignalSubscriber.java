@@ -80,9 +80,9 @@ public final class ClusterSignalSubscriber implements SignalSubscriber {
         this.topology = topology;
         this.context = context;
         this.backoff = new Backoff(context.threads().clock());
-        this.subscriptions = new SlotSubscriptions(context.channel(), topology, node -> new ShardSubscriberConnection(
-                        node, poolFactory.apply(node), context, this)
-                .start());
+        Function<Host, ShardSubscriberConnection> connect =
+                node -> new ShardSubscriberConnection(node, poolFactory.apply(node), context, this).start();
+        this.subscriptions = new SlotSubscriptions(context.channel(), topology, connect);
         topology.setListener(() -> repairAfter(SHORT_PAUSE));
     }
 

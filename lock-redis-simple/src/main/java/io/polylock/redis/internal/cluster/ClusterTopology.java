@@ -58,8 +58,6 @@ public final class ClusterTopology implements AutoCloseable {
     private volatile Runnable listener = () -> {};
     private volatile boolean closed;
 
-    record Master(int firstSlot, Host address) {}
-
     /**
      * Creates the topology without connecting.
      *
@@ -101,11 +99,11 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     /**
-     * All masters, in the order of their first slots.
+     * All masters with their first slots, in the order of these.
      *
      * @throws LockBackendException if a slot has no master
      */
-    List<Master> masters(Deadline deadline) {
+    Map<Host, Integer> masters(Deadline deadline) {
         Set<Host> before = knownSlots().masters().keySet();
         if (knownSlots().firstWithoutMaster().isPresent() || before.stream().anyMatch(suspected::contains)) {
             refresh(before.stream().findFirst(), deadline);
@@ -114,9 +112,7 @@ public final class ClusterTopology implements AutoCloseable {
         if (known.firstWithoutMaster().isPresent()) {
             throw withoutMaster(known.firstWithoutMaster().getAsInt());
         }
-        return known.masters().entrySet().stream()
-                .map(each -> new Master(each.getValue(), each.getKey()))
-                .toList();
+        return known.masters();
     }
 
     NodeExecutor node(Host address) {

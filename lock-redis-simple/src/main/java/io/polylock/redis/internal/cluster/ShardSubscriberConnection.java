@@ -70,7 +70,7 @@ final class ShardSubscriberConnection {
      * Creates the connection without connecting.
      *
      * @param pool provides the connection, and is closed with it
-     * @param listener receives the events of the connection, on its thread
+     * @param listener receives the events of the connection, on its thread or on that of a check
      */
     ShardSubscriberConnection(Host node, ConnectionPool pool, SignalContext context, ClusterSignalSubscriber listener) {
         this.node = node;

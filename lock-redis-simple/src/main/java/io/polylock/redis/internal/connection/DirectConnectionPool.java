@@ -156,7 +156,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     }
 
     private void closeIdle(Predicate<Idle> selected) {
-        for (Idle each : idle) {
+        for (Idle each : idle.toArray(Idle[]::new)) {
             if (selected.test(each) && idle.remove(each)) {
                 each.connection.abort();
             }

@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,10 +59,14 @@ public final class JedisConnectionPool implements ConnectionPool {
         }
         if (result == IdleCheck.Result.BROKEN) {
             // the other idle connections are probably broken too, and there is no time to test each
-            Object unused =
-                    mapErrors(deadline, () -> awaitWorker(deadline, Executors.callable(pool::clear, pool), late -> {}));
+            Object unused = mapErrors(deadline, () -> awaitWorker(deadline, this::clear, late -> {}));
         }
         return borrowUnchecked(deadline);
+    }
+
+    private Pool<Connection> clear() {
+        pool.clear();
+        return pool;
     }
 
     private SharedRedisConnection borrowUnchecked(Deadline deadline) {

@@ -19,7 +19,7 @@ public final class MasterQueries {
      * Takes the lock that lets one request at a time ask. An interrupted thread gets a free lock too, because it may have to release a
      * lease.
      *
-     * @throws LockBackendException if the time is over, or the wait is interrupted
+     * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
      */
     public static void lock(Lock lock, Duration longest, String place) {
         try {

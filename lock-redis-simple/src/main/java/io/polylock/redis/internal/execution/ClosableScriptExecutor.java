@@ -46,14 +46,9 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
         return executor.runAll(calls, deadline);
     }
 
-    /** Runs a script also after the backend was closed, for cleanup that other managers depend on. */
-    public Object runCleanup(Script.Call call, Deadline deadline) {
-        return executor.run(call, QueueKind.HOLDER, deadline);
-    }
-
-    @Override
-    public void setLossListener(Runnable listener) {
-        executor.setLossListener(listener);
+    /** The executor without the check, for cleanup that other managers depend on, and for its loss listener. */
+    public ScriptExecutor unchecked() {
+        return executor;
     }
 
     @Override

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Execution of Lua scripts on the connections of a pool or through a Jedis client. */
+/**
+ * Runs scripts on one server, on the connections of a pool or through a Jedis client, and decides what a failure means for the outcome.
+ * A change of queues, of batches or of the acknowledgement by replicas belongs here.
+ */
 @NullMarked
 package io.polylock.redis.internal.execution;
 

@@ -17,7 +17,7 @@ public interface Sentinel extends AutoCloseable {
     /**
      * Finds the master.
      *
-     * @throws LockBackendException if the sentinel does not name one
+     * @throws io.polylock.LockBackendException if the sentinel does not name one
      */
     Master master(Deadline deadline);
 

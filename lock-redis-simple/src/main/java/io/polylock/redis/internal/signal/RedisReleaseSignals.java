@@ -62,7 +62,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         this.context = new SignalContext(
                 threads, "polylock:" + UUID.randomUUID(), SignalContext.Timeouts.DEFAULT, new MessageListener());
         this.subscriber = factory.apply(context);
-        executor.setLossListener(subscriber::suspect);
+        executor.unchecked().setLossListener(subscriber::suspect);
     }
 
     @Override
@@ -137,7 +137,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         Deadline deadline = Deadline.in(PASS_ON_TIME_LIMIT);
         context.execute(() -> {
             try {
-                Object unused = executor.runCleanup(calls.passOn(name), deadline);
+                Object unused = executor.unchecked().run(calls.passOn(name), QueueKind.HOLDER, deadline);
             } catch (LockBackendException e) {
                 SafeLog.log(Level.DEBUG, "a release signal was not passed on; the waiting managers will poll", e);
             }
