@@ -39,6 +39,7 @@ final class RedisUrl {
     private final UrlOptions given;
     private final DeploymentMode deployment;
 
+    private final List<Host> hosts;
     private final ConnectionSettings settings;
 
     /** The application's replacements for the logins in a URL. */
@@ -47,7 +48,7 @@ final class RedisUrl {
         static final Logins NONE = new Logins(Optional.empty(), Optional.empty());
     }
 
-    /** Takes a URL with a supported scheme, and checks the names of its options and the settings of its connections. */
+    /** Takes a URL with a supported scheme, and checks the names of its options, its hosts and the settings of its connections. */
     RedisUrl(BackendUrl url, Optional<SSLSocketFactory> sockets, Logins logins, BackendThreads threads) {
         this.url = url;
         this.threads = threads;
@@ -66,6 +67,7 @@ final class RedisUrl {
         }
         url.requireOptions(known);
 
+        this.hosts = readHosts();
         this.settings = new ConnectionSettings(
                 handshake(), given.pool(), given.connectMillis().map(Duration::ofMillis), tls(sockets));
     }
@@ -94,7 +96,7 @@ final class RedisUrl {
                 0,
                 given.clientName(),
                 logins.sentinels().map(provider -> new CredentialsSource(threads, provider)));
-        return new ConnectionSettings(handshake, hosts().size(), settings.connectTimeout(), settings.tls());
+        return new ConnectionSettings(handshake, hosts.size(), settings.connectTimeout(), settings.tls());
     }
 
     Retention retention() {
@@ -104,7 +106,7 @@ final class RedisUrl {
     /** The name of the backend in messages. It has neither logins nor options. */
     String name() {
         String servers = (isEncrypted() ? "rediss" : "redis") + deployment.suffix() + "://"
-                + hosts().stream().map(Host::toString).collect(Collectors.joining(","));
+                + hosts.stream().map(Host::toString).collect(Collectors.joining(","));
         return switch (deployment) {
             case SINGLE_SERVER -> servers + "/" + database();
             case SENTINEL -> servers + "/" + service() + "/" + database();
@@ -126,6 +128,10 @@ final class RedisUrl {
 
     /** The servers or sentinels, each with its port. Exactly one in {@link DeploymentMode#SINGLE_SERVER}. */
     List<Host> hosts() {
+        return hosts;
+    }
+
+    private List<Host> readHosts() {
         if (url.hosts().isEmpty()) {
             throw misformed();
         }

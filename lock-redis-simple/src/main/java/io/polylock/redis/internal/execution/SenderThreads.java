@@ -100,6 +100,7 @@ final class SenderThreads implements Executor, AutoCloseable {
     }
 
     /** Returns empty if the thread must end. */
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
     private Optional<Runnable> next(Duration keepAlive) {
         CompletableFuture<Runnable> sender = new CompletableFuture<>();
         synchronized (this) {

@@ -10,13 +10,18 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * The channel, the listener and the threads of a backend's subscriber. Its tasks may block, and run one after another. They are
- * dropped after the backend was closed. Thread-safe.
+ * The channel, the listener and the threads of a backend's subscriber. Its tasks may block, and run one after another. Their
+ * exceptions are ignored, and so are new tasks after the backend was closed. Thread-safe.
  *
  * @param channel the name of a channel that no other backend uses
  */
 public record SignalContext(
-        BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener) {
+        BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener, Executor tasks) {
+
+    public SignalContext(
+            BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener) {
+        this(threads, channel, timeouts, listener, new SerialExecutor(threads.pool("signal-tasks")));
+    }
 
     /**
      * The times after which a connection is checked or closed.
@@ -41,10 +46,11 @@ public record SignalContext(
 
     /** Runs a task as soon as possible, also if the backend is closed in the meantime. */
     public void execute(Runnable task) {
+        Runnable silent = new FutureTask<>(task, true);
         try {
-            tasks().execute(new FutureTask<>(task, true));
+            tasks.execute(silent);
         } catch (RejectedExecutionException closedOrNoThread) {
-            threads.after(Duration.ZERO, tasks(), task);
+            threads.after(Duration.ZERO, tasks, silent);
         }
     }
 
@@ -55,7 +61,7 @@ public record SignalContext(
      */
     public Scheduled after(Duration delay, Runnable task) {
         FutureTask<?> cancellable = new FutureTask<>(task, true);
-        Optional<Scheduled> timer = threads.after(delay, tasks(), cancellable);
+        Optional<Scheduled> timer = threads.after(delay, tasks, cancellable);
         if (timer.isEmpty() && !threads.isClosed()) {
             throw new RejectedExecutionException("the JVM cannot start a thread");
         }
@@ -67,9 +73,5 @@ public record SignalContext(
 
     public long nanoTime() {
         return threads.clock().nanoTime();
-    }
-
-    private Executor tasks() {
-        return threads.pool("signal-tasks", 1);
     }
 }
