@@ -73,6 +73,10 @@ class ArchitectureTest {
     private static final Pattern REDISSON_API = Pattern.compile(
             "org\\.redisson\\.((api|config|client\\.codec)\\..*|.*Exception|client\\.(Default)?NettyHook)");
 
+    private static final Pattern THREADS_AND_TIME = Pattern.compile(
+            "java\\.lang\\.(Thread\\.<init>|System\\.nanoTime)|java\\.util\\.Timer|.*\\.DaemonThreads\\."
+                    + "|java\\.util\\.concurrent\\.(Executors\\.new|\\w*Pool(Executor)?\\.<init>|locks\\.LockSupport)");
+
     @Test
     void theApiNeedsTheJdkAlone() {
         classes()
@@ -124,15 +128,39 @@ class ArchitectureTest {
 
     @Test
     void onlyTheApiUsesItsInternalPackagesExceptForSharedHelpersOfTheBackends() {
-        String[] backends = backends().stream()
-                .map(backend -> backend.getClass().getPackageName() + "..")
-                .toArray(String[]::new);
         noClasses()
                 .that()
-                .resideOutsideOfPackages(and(API, backends))
+                .resideOutsideOfPackages(and(API, backendPackages()))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.polylock.internal..")
+                .check(MAIN);
+    }
+
+    @Test
+    void theModelForOtherAuthorsUsesOnlyThePublicApi() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.polylock.mongodb..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("..internal..")
+                .check(MAIN);
+    }
+
+    /** Redisson demands an ExecutorService for the client that the backend creates. */
+    @Test
+    void backendsTakeThreadsAndTimeFromOneOwner() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(backendPackages())
+                .and()
+                .doNotHaveSimpleName("OwnedRedissonClient")
+                .should()
+                .accessTargetWhere(describe(
+                        "a method that creates a thread, parks one or reads the clock", access -> THREADS_AND_TIME
+                                .matcher(access.getTarget().getFullName())
+                                .lookingAt()))
                 .check(MAIN);
     }
 
@@ -280,6 +308,12 @@ class ArchitectureTest {
                 .filter(provider -> provider.type() != MemoryLockBackendFactory.class) // the kit's own first subject
                 .map(ServiceLoader.Provider::get)
                 .toList();
+    }
+
+    private static String[] backendPackages() {
+        return backends().stream()
+                .map(backend -> backend.getClass().getPackageName() + "..")
+                .toArray(String[]::new);
     }
 
     private static Path moduleOf(Class<?> type) throws IOException {

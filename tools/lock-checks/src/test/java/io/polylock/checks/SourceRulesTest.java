@@ -32,8 +32,7 @@ class SourceRulesTest {
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
     private static final int MOST_LINES = 500;
 
-    /** Files that contain only Lua or SQL. */
-    private static final Set<String> SCRIPTS = Set.of("LockScripts", "LockSql");
+    private static final int MOST_FILES = 20;
 
     /** Both Redis modules have a class for each of these jobs. The modules must not depend on each other. */
     private static final Set<String> SAME_JOB_IN_BOTH_REDIS_MODULES = Set.of(
@@ -51,7 +50,16 @@ class SourceRulesTest {
     private static final Pattern CLASS_NAME = Pattern.compile("`([A-Z][a-z0-9]+(?:[A-Z][A-Za-z0-9]*)+)`");
 
     @ParameterizedTest
-    @ValueSource(strings = {"io.polylock.internal", "io.polylock.redis"})
+    @ValueSource(
+            strings = {
+                "io.polylock.internal",
+                "io.polylock.redis",
+                "io.polylock.redisson",
+                "io.polylock.redlock.internal",
+                "io.polylock.jdbc",
+                "io.polylock.spring.internal",
+                "io.polylock.tck.internal"
+            })
     void packagesDoNotDependOnEachOtherInCycles(String parent) {
         SliceAssignment byPackage = new SliceAssignment() {
             @Override
@@ -75,13 +83,35 @@ class SourceRulesTest {
     }
 
     @Test
+    void eachInternalPackageIsSmallAndExplainsItself() {
+        Map<Path, List<String>> packages = mainSources().stream()
+                .filter(file -> ROOT.relativize(file).toString().contains("internal"))
+                .collect(Collectors.groupingBy(
+                        Path::getParent, Collectors.mapping(SourceRulesTest::className, Collectors.toList())));
+
+        assertThat(packages).isNotEmpty().allSatisfy((directory, classes) -> assertThat(classes)
+                .as(directory.toString())
+                .contains("package-info")
+                .hasSizeLessThanOrEqualTo(MOST_FILES));
+    }
+
+    /** An application that compiles against such a class with all warnings would get one for the missing annotation. */
+    @Test
+    void noPublicClassOfTheApiHasAnnotationsOfErrorProne() {
+        assertThat(mainSources())
+                .filteredOn(file -> !ROOT.relativize(file).toString().contains("internal"))
+                .filteredOn(file -> read(file).contains("\npublic "))
+                .noneMatch(file -> read(file).contains("com.google.errorprone"));
+    }
+
+    @Test
     void noFileIsTooLong() {
         Map<String, Integer> tooLong = new TreeMap<>();
         for (Path file : mainSources()) {
             int lines = read(file).split("\n", -1).length - 1;
             String name = className(file);
             // the rules of the kit are tests
-            boolean exempt = SCRIPTS.contains(name) || name.endsWith("Rules") || name.equals("LockBackendTck");
+            boolean exempt = name.endsWith("Rules") || name.equals("LockBackendTck");
             if (lines > MOST_LINES && !exempt) {
                 tooLong.put(ROOT.relativize(file).toString(), lines);
             }
