@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.event;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockListener;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -20,12 +21,8 @@ public final class ListenerDispatcher {
 
     private final LockListener listener;
     private final Executor thread;
-
-    @GuardedBy("this")
-    private int waiting;
-
-    @GuardedBy("this")
-    private long dropped;
+    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicLong dropped = new AtomicLong();
 
     /** @param thread runs its tasks in order, one at a time */
     public ListenerDispatcher(LockListener listener, Executor thread) {
@@ -34,35 +31,23 @@ public final class ListenerDispatcher {
     }
 
     public void dispatch(Consumer<LockListener> event) {
-        if (!reservePlace()) {
+        if (waiting.getAndUpdate(count -> Math.min(count + 1, CAPACITY)) == CAPACITY) {
+            dropped.incrementAndGet();
             return;
         }
         try {
             thread.execute(() -> deliver(event));
         } catch (RejectedExecutionException managerClosed) {
-            logDropped(freePlace());
+            freePlace();
         } catch (RuntimeException | Error noThread) {
-            countDropped();
-            logDropped(freePlace());
+            dropped.incrementAndGet();
+            freePlace();
         }
     }
 
     /** Must be called after the thread has ended. */
     public void close() {
-        logDropped(takeDropped());
-    }
-
-    private synchronized boolean reservePlace() {
-        if (waiting >= CAPACITY) {
-            dropped++;
-            return false;
-        }
-        waiting++;
-        return true;
-    }
-
-    private synchronized void countDropped() {
-        dropped++;
+        logDropped();
     }
 
     private void deliver(Consumer<LockListener> event) {
@@ -71,23 +56,19 @@ public final class ListenerDispatcher {
         } catch (Throwable e) { // A listener in another JVM language may also throw checked exceptions.
             SafeLog.log(Level.WARNING, () -> "a listener failed: " + name(), e);
         } finally {
-            logDropped(freePlace());
+            freePlace();
         }
     }
 
-    /** Returns the number of dropped events when no event waits any more, and 0 until then. */
-    private synchronized long freePlace() {
-        waiting--;
-        return waiting == 0 ? takeDropped() : 0;
+    /** Logs the dropped events only when no event waits any more. */
+    private void freePlace() {
+        if (waiting.decrementAndGet() == 0) {
+            logDropped();
+        }
     }
 
-    private synchronized long takeDropped() {
-        long count = dropped;
-        dropped = 0;
-        return count;
-    }
-
-    private void logDropped(long count) {
+    private void logDropped() {
+        long count = dropped.getAndSet(0);
         if (count > 0) {
             SafeLog.log(
                     Level.WARNING,
