@@ -40,7 +40,7 @@ public final class EventPublisher {
     }
 
     public static EventPublisher of(List<LockListener> listeners, LockClock clock) {
-        JfrGate.prepare();
+        JfrGate.isRecording(); // so that the first lease does not wait for the event classes
         if (listeners.isEmpty()) {
             return new EventPublisher(List.of(), () -> {});
         }

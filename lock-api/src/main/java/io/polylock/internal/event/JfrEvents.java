@@ -26,13 +26,9 @@ final class JfrEvents {
 
     private JfrEvents() {}
 
-    /** Unlike {@link FlightRecorder#isAvailable}, this loads no other part of the Flight Recorder. */
-    static boolean isInitialized() {
-        return FlightRecorder.isInitialized();
-    }
-
+    /** Unlike {@link FlightRecorder#isAvailable}, {@code isInitialized} loads no other part of the Flight Recorder. */
     static boolean areRecorded() {
-        return isInitialized() && Types.anyEnabled();
+        return FlightRecorder.isInitialized() && Types.anyEnabled();
     }
 
     /** Loaded when the first recording exists. */

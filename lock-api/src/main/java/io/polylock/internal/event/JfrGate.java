@@ -12,11 +12,7 @@ final class JfrGate {
 
     private JfrGate() {}
 
-    /** Loads the event classes if a recording is running, so that the first lease does not wait for that. */
-    static void prepare() {
-        isRecording();
-    }
-
+    /** Loads the event classes if a recording is running. */
     static boolean isRecording() {
         try {
             return AVAILABLE && JfrEvents.areRecorded();
@@ -33,7 +29,7 @@ final class JfrGate {
 
     private static boolean available() {
         try {
-            var unused = JfrEvents.isInitialized();
+            var unused = JfrEvents.areRecorded();
             return true;
         } catch (LinkageError noModule) {
             return false;
