@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Converts between calls that throw and futures that fail. */
@@ -62,7 +63,7 @@ public final class Futures {
      */
     public static <T> Optional<T> await(CompletableFuture<T> future, LockClock clock, Duration longest) {
         if (!future.isDone()) {
-            awaitAll(List.of(future), clock, longest);
+            awaitEnd(future, clock, longest, interrupt -> {});
         }
         return future.isDone() ? Optional.of(resultOf(future)) : Optional.empty();
     }
@@ -75,18 +76,28 @@ public final class Futures {
 
     /** Waits until all futures are complete, or the time is over. An interrupt does not end the wait, and stays set. */
     public static void awaitAll(List<? extends CompletableFuture<?>> futures, LockClock clock, Duration longest) {
-        CompletableFuture<Void> all = CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new));
+        awaitEnd(
+                CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new)), clock, longest, interrupt -> {});
+    }
+
+    /** The same for one future. The action runs at each interrupt, and can end the wait by completing the future. */
+    public static void awaitEnd(
+            CompletableFuture<?> future,
+            LockClock clock,
+            Duration longest,
+            Consumer<InterruptedException> onInterrupt) {
         LockClock.Pause pause = clock.newPause();
-        CompletableFuture<Void> unused = all.whenComplete((done, failure) -> pause.wake());
+        CompletableFuture<?> unused = future.whenComplete((done, failure) -> pause.wake());
         long start = clock.nanoTime();
         boolean interrupted = false;
         for (long waited = 0;
-                !all.isDone() && waited < Checks.saturatedNanos(longest);
+                !future.isDone() && waited < Checks.saturatedNanos(longest);
                 waited = clock.nanoTime() - start) {
             try {
                 pause.await(longest.minusNanos(waited));
             } catch (InterruptedException e) {
                 interrupted = true;
+                onInterrupt.accept(e);
             }
         }
         if (interrupted) {

@@ -3,6 +3,7 @@ package io.polylock.spi.support;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Futures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -115,7 +116,10 @@ public final class BatchedRequest<C, R> {
      */
     public R reply() {
         if (!isDone()) {
-            await();
+            Futures.awaitEnd(result, pool.threads.clock(), remaining(), this::withdrawAfter);
+        }
+        if (!isDone()) {
+            timeOut();
         }
         return result.join().get();
     }
@@ -145,25 +149,9 @@ public final class BatchedRequest<C, R> {
         return pool.threads.remaining(deadline);
     }
 
-    private void await() {
-        LockClock.Pause pause = pool.threads.clock().newPause();
-        CompletableFuture<Void> unused = result.thenRun(pause::wake);
-        boolean interrupted = false;
-        while (!isDone() && !remaining().isZero()) {
-            try {
-                pause.await(remaining());
-            } catch (InterruptedException e) {
-                interrupted = true;
-                withdraw(new LockBackendException(
-                        Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + pool.place.get(), e));
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
-        if (!isDone()) {
-            timeOut();
-        }
+    private void withdrawAfter(InterruptedException interrupt) {
+        withdraw(new LockBackendException(
+                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + pool.place.get(), interrupt));
     }
 
     private void withdraw(LockBackendException reason) {
