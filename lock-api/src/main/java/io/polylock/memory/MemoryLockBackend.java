@@ -3,6 +3,7 @@ package io.polylock.memory;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.AsyncSplitPhase;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncQuorumMember;
@@ -48,8 +49,8 @@ public final class MemoryLockBackend implements LockBackend {
     private final Runnable whenClosed;
     private final Features features = new Features();
     private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
-    private final BackendFeature splitPhase = new MemorySplitPhase(this, features, features);
     private final Async async = new Async();
+    private final BackendFeature splitPhase = new AsyncSplitPhase(async, async, async::handOver);
     private volatile boolean closed;
 
     MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
@@ -171,6 +172,10 @@ public final class MemoryLockBackend implements LockBackend {
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
             return Futures.of(() -> backend().tryAcquire(request));
+        }
+
+        CompletionStage<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
+            return Futures.of(() -> features.handOver(giver, heir));
         }
 
         @Override
