@@ -85,15 +85,13 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public Ownership renew(LockRequest request) {
-        return send(() -> request.isRead()
-                ? store.records().renewRead(request)
-                : store.records().renew(request));
+        return send(() -> store.records().renew(request));
     }
 
     @Override
     public Ownership release(LockRequest request) {
         return send(() -> request.isRead()
-                ? signalIfGroupChanges(request.name(), () -> store.records().releaseRead(request))
+                ? signalIfGroupChanges(request.name(), () -> store.records().release(request))
                 : signalIfReleased(request.name(), store.records().release(request)));
     }
 

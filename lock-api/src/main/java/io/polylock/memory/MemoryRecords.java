@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -102,7 +103,7 @@ final class MemoryRecords {
     synchronized Acquisition acquireRead(LockRequest request) {
         String name = request.name().value();
         Optional<Duration> obstacle =
-                readOwnership(request) == Ownership.HELD ? Optional.empty() : obstacleForReaders(name);
+                ownership(request) == Ownership.HELD ? Optional.empty() : obstacleForReaders(name);
         if (obstacle.isPresent()) {
             return new Acquisition.Contended(obstacle);
         }
@@ -126,24 +127,6 @@ final class MemoryRecords {
                 .map(full -> ReadLeases.RETRY_WHEN_FULL));
     }
 
-    synchronized Ownership renewRead(LockRequest request) {
-        Ownership ownership = readOwnership(request);
-        if (ownership == Ownership.HELD) {
-            extendReader(request, readers(request.name().value()).orElseThrow());
-        }
-        return ownership;
-    }
-
-    synchronized Ownership releaseRead(LockRequest request) {
-        Ownership ownership = readOwnership(request);
-        if (ownership == Ownership.HELD) {
-            ReaderGroup group = readers(request.name().value()).orElseThrow();
-            group.remove(request.owner());
-            storeGroup(request.name().value(), group);
-        }
-        return ownership;
-    }
-
     /** Returns false if the last grant was exclusive. */
     synchronized boolean holdBackReaders(LockRequest request) {
         Optional<ReaderGroup> group =
@@ -158,16 +141,6 @@ final class MemoryRecords {
 
     private synchronized Optional<ReaderGroup> readers(String name) {
         return held(name).map(lock -> groups.get(name));
-    }
-
-    private Ownership readOwnership(LockRequest request) {
-        String name = request.name().value();
-        if (readers(name)
-                .filter(group -> group.contains(request.owner(), nowMicros()))
-                .isPresent()) {
-            return Ownership.HELD;
-        }
-        return held(name).isPresent() ? Ownership.OTHER_OWNER : Ownership.ABSENT;
     }
 
     private void extendReader(LockRequest request, ReaderGroup group) {
@@ -186,9 +159,11 @@ final class MemoryRecords {
     }
 
     synchronized Ownership renew(LockRequest request) {
+        String name = request.name().value();
         Ownership ownership = ownership(request);
-        if (ownership == Ownership.HELD) {
-            String name = request.name().value();
+        if (ownership == Ownership.HELD && request.isRead()) {
+            extendReader(request, Objects.requireNonNull(groups.get(name)));
+        } else if (ownership == Ownership.HELD) {
             store(request, held(name));
             counter(name).ifPresent(counter -> remember(name, counter.token));
         }
@@ -196,9 +171,14 @@ final class MemoryRecords {
     }
 
     synchronized Ownership release(LockRequest request) {
+        String name = request.name().value();
         Ownership ownership = ownership(request);
-        if (ownership == Ownership.HELD) {
-            endLease(request.name().value());
+        if (ownership == Ownership.HELD && request.isRead()) {
+            ReaderGroup group = Objects.requireNonNull(groups.get(name));
+            group.remove(request.owner());
+            storeGroup(name, group);
+        } else if (ownership == Ownership.HELD) {
+            endLease(name);
         }
         return ownership;
     }
@@ -373,9 +353,13 @@ final class MemoryRecords {
     }
 
     private Ownership ownership(LockRequest request) {
-        return held(request.name().value())
-                .map(lock -> lock.owner.equals(request.owner()) ? Ownership.HELD : Ownership.OTHER_OWNER)
-                .orElse(Ownership.ABSENT);
+        String name = request.name().value();
+        boolean holds = request.isRead()
+                ? readers(name)
+                        .filter(group -> group.contains(request.owner(), nowMicros()))
+                        .isPresent()
+                : held(name).filter(lock -> lock.owner.equals(request.owner())).isPresent();
+        return holds ? Ownership.HELD : held(name).isPresent() ? Ownership.OTHER_OWNER : Ownership.ABSENT;
     }
 
     private synchronized Optional<Counter> counter(String name) {
