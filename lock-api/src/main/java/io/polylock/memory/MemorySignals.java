@@ -10,7 +10,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -47,8 +47,8 @@ final class MemorySignals {
     void released(String name, Object client) {
         Subscriber next;
         synchronized (this) {
-            Deque<Subscriber> queue = subscribers.get(name);
-            if (queue == null) {
+            Deque<Subscriber> queue = queueOf(name);
+            if (queue.isEmpty()) {
                 return;
             }
             next = queue.stream()
@@ -63,15 +63,14 @@ final class MemorySignals {
     }
 
     synchronized boolean hasOtherThan(String name, Object client) {
-        Deque<Subscriber> queue = subscribers.get(name);
-        return queue != null && queue.stream().anyMatch(subscriber -> subscriber.client != client);
+        return queueOf(name).stream().anyMatch(subscriber -> subscriber.client != client);
     }
 
     /** Notifies all subscribers, and keeps their order. */
     void groupChanged(String name) {
         List<Subscriber> all;
         synchronized (this) {
-            all = Optional.ofNullable(subscribers.get(name)).map(List::copyOf).orElse(List.of());
+            all = List.copyOf(queueOf(name));
         }
         all.forEach(subscriber -> subscriber.listener.released());
     }
@@ -87,11 +86,7 @@ final class MemorySignals {
     }
 
     private synchronized List<Subscriber> takePendingSignals(String name, Object client) {
-        Deque<Subscriber> queue = subscribers.get(name);
-        if (queue == null) {
-            return List.of();
-        }
-        List<Subscriber> notified = queue.stream()
+        List<Subscriber> notified = queueOf(name).stream()
                 .filter(subscriber -> subscriber.client == client && subscriber.signalPending)
                 .toList();
         notified.forEach(subscriber -> subscriber.signalPending = false);
@@ -99,9 +94,8 @@ final class MemorySignals {
     }
 
     private synchronized void moveToFront(String name, Subscriber subscriber) {
-        Deque<Subscriber> queue = subscribers.get(name);
-        if (queue != null && queue.remove(subscriber)) {
-            queue.addFirst(subscriber);
+        if (queueOf(name).remove(subscriber)) {
+            queueOf(name).addFirst(subscriber);
         }
     }
 
@@ -113,13 +107,14 @@ final class MemorySignals {
 
     /** Returns whether the subscriber had a pending signal. */
     private synchronized boolean remove(String name, Subscriber subscriber) {
-        Deque<Subscriber> queue = subscribers.get(name);
-        if (queue == null || !queue.remove(subscriber)) {
-            return false;
-        }
-        if (queue.isEmpty()) {
+        boolean wasSubscribed = queueOf(name).remove(subscriber);
+        if (queueOf(name).isEmpty()) {
             subscribers.remove(name);
         }
-        return subscriber.signalPending;
+        return wasSubscribed && subscriber.signalPending;
+    }
+
+    private synchronized Deque<Subscriber> queueOf(String name) {
+        return Objects.requireNonNullElseGet(subscribers.get(name), ArrayDeque::new);
     }
 }
