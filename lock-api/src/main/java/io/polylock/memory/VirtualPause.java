@@ -28,7 +28,7 @@ final class VirtualPause implements LockClock.Pause {
                 wokenUp = false;
                 return;
             }
-            VirtualTime.Event timeout = virtualTime.schedule(longest, this::wake);
+            LockClock.Scheduled timeout = virtualTime.schedule(longest, this::wake);
             waiting = Optional.of(Thread.currentThread());
             try {
                 while (!wokenUp) {
@@ -37,7 +37,7 @@ final class VirtualPause implements LockClock.Pause {
             } finally {
                 waiting = Optional.empty();
                 virtualTime.resume(Thread.currentThread());
-                virtualTime.cancel(timeout);
+                timeout.cancel();
                 wokenUp = false;
             }
         } finally {

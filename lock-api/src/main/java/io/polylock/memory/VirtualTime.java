@@ -2,9 +2,11 @@
 package io.polylock.memory;
 
 import io.polylock.internal.common.Checks;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.PriorityQueue;
 import java.util.Set;
@@ -29,7 +31,8 @@ final class VirtualTime {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition runningChanged = lock.newCondition();
-    private final PriorityQueue<Event> events = new PriorityQueue<>();
+    private final PriorityQueue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::sequence));
     private final ThreadLocal<Boolean> isTracked = ThreadLocal.withInitial(() -> false);
     private final Set<Thread> paused = new HashSet<>();
     private long now;
@@ -41,15 +44,7 @@ final class VirtualTime {
      */
     private int running;
 
-    record Event(long dueNanos, long sequence, Runnable task) implements Comparable<Event> {
-
-        @Override
-        public int compareTo(Event other) {
-            return dueNanos != other.dueNanos
-                    ? Long.compare(dueNanos, other.dueNanos)
-                    : Long.compare(sequence, other.sequence);
-        }
-    }
+    private record Event(long dueNanos, long sequence, Runnable task) {}
 
     ReentrantLock lock() {
         return lock;
@@ -135,17 +130,13 @@ final class VirtualTime {
         }
     }
 
-    Event schedule(Duration delay, Runnable task) {
+    LockClock.Scheduled schedule(Duration delay, Runnable task) {
         return locked(() -> {
             long nanos = Math.min(Math.max(0, Checks.saturatedNanos(delay)), Long.MAX_VALUE - now);
             Event event = new Event(now + nanos, ++lastSequence, task);
             events.add(event);
-            return event;
+            return () -> locked(() -> events.remove(event));
         });
-    }
-
-    void cancel(Event event) {
-        locked(() -> events.remove(event));
     }
 
     /** Runs a task on a tracked thread. */

@@ -28,12 +28,11 @@ final class VirtualWorkers implements LockClock.Workers {
 
     @Override
     public LockClock.Scheduled after(Duration delay, Runnable task) {
-        VirtualTime.Event event = virtualTime.schedule(delay, () -> {
+        return virtualTime.schedule(delay, () -> {
             if (!closed) {
                 task.run();
             }
         });
-        return () -> virtualTime.cancel(event);
     }
 
     @Override
