@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -32,7 +31,7 @@ public final class SignalSubscriptions {
 
         private final String lock;
         private final SignalListener listener;
-        private final AtomicBoolean ended = new AtomicBoolean();
+        private volatile boolean ended;
 
         private Subscriber(String lock, SignalListener listener) {
             this.lock = lock;
@@ -45,7 +44,7 @@ public final class SignalSubscriptions {
 
         /** Calls the listener unless the subscription has ended. An exception of the listener is logged. */
         public void deliver(Consumer<SignalListener> signal) {
-            if (ended.get()) {
+            if (ended) {
                 return;
             }
             try {
@@ -87,26 +86,20 @@ public final class SignalSubscriptions {
 
     public SignalSubscriptions() {}
 
-    public Subscriber add(String lock, SignalListener listener) {
+    public synchronized Subscriber add(String lock, SignalListener listener) {
         Subscriber subscriber = new Subscriber(lock, listener);
-        synchronized (this) {
-            locks.computeIfAbsent(lock, absent -> new LockState()).subscribers.add(subscriber);
-        }
+        locks.computeIfAbsent(lock, absent -> new LockState()).subscribers.add(subscriber);
         return subscriber;
     }
 
-    public Remaining remove(Subscriber subscriber) {
-        if (!subscriber.ended.compareAndSet(false, true)) {
+    public synchronized Remaining remove(Subscriber subscriber) {
+        subscriber.ended = true;
+        LockState state = locks.get(subscriber.lock);
+        if (state == null || !state.subscribers.remove(subscriber) || !state.subscribers.isEmpty()) {
             return Remaining.OTHERS;
         }
-        synchronized (this) {
-            LockState state = locks.get(subscriber.lock);
-            if (state == null || !state.subscribers.remove(subscriber) || !state.subscribers.isEmpty()) {
-                return Remaining.OTHERS;
-            }
-            locks.remove(subscriber.lock);
-            return state.isPending() ? Remaining.PENDING_SIGNAL : Remaining.NONE;
-        }
+        locks.remove(subscriber.lock);
+        return state.isPending() ? Remaining.PENDING_SIGNAL : Remaining.NONE;
     }
 
     /** Tells the subscribers of a lock that it may be free. Returns false if there are none. */
