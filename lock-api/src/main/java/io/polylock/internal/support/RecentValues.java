@@ -16,10 +16,16 @@ import java.util.Optional;
  */
 public final class RecentValues<T> {
 
+    private static final long FNV_OFFSET = 0xcbf29ce484222325L;
+    private static final long FNV_PRIME = 0x100000001b3L;
+
     private final LockClock clock;
     private final Duration keptFor;
 
-    /** By {@link Fingerprint}. The oldest entry comes first. */
+    /**
+     * By the fingerprint of the name, so that an idle table keeps no name. Two names with the same fingerprint share a value, which can
+     * delay a request but never grants a lock. The oldest entry comes first.
+     */
     @GuardedBy("this")
     private final Map<Long, Entry<T>> entries = new LinkedHashMap<>();
 
@@ -38,23 +44,31 @@ public final class RecentValues<T> {
     /** Replaces the value of a lock, or removes it. */
     public synchronized void set(LockName name, Optional<T> value) {
         dropOld();
-        long key = Fingerprint.of(name);
+        long key = fingerprint(name);
         entries.remove(key);
         value.ifPresent(present -> entries.put(key, new Entry<>(present, clock.nanoTime())));
     }
 
     public synchronized Optional<T> get(LockName name) {
         dropOld();
-        return Optional.ofNullable(entries.get(Fingerprint.of(name))).map(Entry::value);
+        return Optional.ofNullable(entries.get(fingerprint(name))).map(Entry::value);
     }
 
     private synchronized void dropOld() {
-        if (entries.isEmpty()) {
-            return;
-        }
+
         Iterator<Entry<T>> oldest = entries.values().iterator();
         while (oldest.hasNext() && clock.nanoTime() - oldest.next().setNanos() >= keptFor.toNanos()) {
             oldest.remove();
         }
+    }
+
+    /** The 64-bit FNV-1a hash. {@link String#hashCode} would be equal for many similar names, such as "Aa" and "BB". */
+    private static long fingerprint(LockName name) {
+        String text = name.value();
+        long hash = FNV_OFFSET;
+        for (int i = 0; i < text.length(); i++) {
+            hash = (hash ^ text.charAt(i)) * FNV_PRIME;
+        }
+        return hash;
     }
 }
