@@ -23,7 +23,7 @@ import org.bson.BsonValue;
 import org.bson.RawBsonDocument;
 
 /** The document of a lock, and the server's clock at the time of the request. docs/backends/mongodb.md describes the fields. */
-final class LockDocument {
+record LockDocument(BsonDocument fields) {
 
     /** The stored fields, and the clock. */
     static final BsonDocument PROJECTION = RawBsonDocument.parse(
@@ -32,12 +32,6 @@ final class LockDocument {
 
     /** A lock without a document. */
     static final LockDocument MISSING = new LockDocument(new BsonDocument());
-
-    private final BsonDocument fields;
-
-    LockDocument(BsonDocument fields) {
-        this.fields = fields;
-    }
 
     String name() {
         return text("_id");
