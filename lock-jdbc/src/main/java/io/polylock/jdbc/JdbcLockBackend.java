@@ -1,27 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.Product;
-import io.polylock.jdbc.internal.SqlBackend;
+import io.polylock.jdbc.internal.DatabaseSelection;
+import io.polylock.jdbc.internal.SqlInspection;
+import io.polylock.jdbc.internal.SqlRenewals;
+import io.polylock.jdbc.internal.SqlSignals;
 import io.polylock.jdbc.internal.Target;
-import io.polylock.jdbc.internal.hosts.HostList;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.operation.OperationExecutor;
+import io.polylock.jdbc.internal.queue.Queues;
+import io.polylock.jdbc.internal.queue.RowTurns;
+import io.polylock.jdbc.internal.queue.StatementQueue;
+import io.polylock.jdbc.internal.table.IdleRowCleanup;
 import io.polylock.jdbc.internal.table.LockTable;
+import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
-import io.polylock.spi.BackendUrl;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.Fencing;
+import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReadLeases;
 import io.polylock.spi.support.Retention;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 
 /**
@@ -34,14 +48,46 @@ import javax.sql.DataSource;
  */
 public final class JdbcLockBackend implements LockBackend {
 
+    private static final Duration DETECTION_TIME_LIMIT = Duration.ofSeconds(10);
+
     private final TableSettings settings;
     private final Target target;
-    private final SqlBackend backend;
+    private final DatabaseSelection database;
+    private final OperationExecutor executor;
+    private final StatementQueue<Acquisition> acquires;
+    private final StatementQueue<ReleaseResult> releases;
+
+    private final IdleRowCleanup cleanup;
+    private final SqlRenewals renewals;
+    private final List<BackendFeature> features = new ArrayList<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
 
     JdbcLockBackend(TableSettings settings, Target target) {
         this.settings = settings;
         this.target = target;
-        this.backend = new SqlBackend(this, target, settings);
+        this.database = new DatabaseSelection(target, settings);
+        this.executor = database.executor();
+        Queues queues = Queues.of(executor, database);
+        this.acquires = queues.acquires(
+                (connection, request) -> database.leasesOf(request).acquire(connection, request),
+                (connection, batch) -> database.leasesOf(batch.get(0)).acquireAll(connection, batch));
+        this.releases = queues.releases(
+                (connection, request) -> database.leasesOf(request).release(connection, request),
+                (connection, batch) -> database.leasesOf(batch.get(0)).releaseAll(connection, batch));
+        // has turns of its own, because the readers of a busy lock would keep it waiting
+        RowTurns<Boolean> holdBacks = queues.unreservedTurns((connection, request) -> {
+            database.get().readers().holdBack(connection, request);
+            return true;
+        });
+        this.cleanup = new IdleRowCleanup(() -> database.get().deletion(), executor, settings.retention());
+        this.renewals = new SqlRenewals(database, queues);
+        features.add(renewals);
+        features.add(new Features());
+        features.add(ReadLeases.of(this, request -> holdBacks.run(request, Deadline.in(request.answerWithin()))));
+        features.add(new SqlInspection(executor, () -> database.get().holders()));
+        if (target.connections().canListen()) {
+            features.add(new SqlSignals(database));
+        }
     }
 
     /**
@@ -69,33 +115,7 @@ public final class JdbcLockBackend implements LockBackend {
         Objects.requireNonNull(dataSource, "dataSource");
         LockTable table =
                 LockTable.of(Objects.requireNonNull(options, "options").table());
-        String type = dataSource.getClass().getSimpleName();
-        String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        ConnectionSource ofApplication = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
-        Optional<Product> known = ofApplication.pool().url().flatMap(Product::ofUrl);
-        ConnectionSource connections =
-                known.map(product -> withOneWriter(product, ofApplication)).orElse(ofApplication);
-        if (!connections.canListen()) {
-            SafeLog.log(
-                    Level.INFO,
-                    "waiting calls poll for their locks: the pool has one connection, so none is left for release signals");
-        }
-        return new JdbcLockBackend(
-                TableSettings.of(table), new Target(connections, known, product -> product + source));
-    }
-
-    /** Replaces a pool whose driver would choose a host for each connection. */
-    private static ConnectionSource withOneWriter(Product product, ConnectionSource ofApplication) {
-        HikariDataSource pool = ofApplication.pool().hikari().orElseThrow();
-        if (HostList.isSpreadBy(pool.getJdbcUrl())) {
-            throw new IllegalArgumentException(
-                    "the data source balances the load between servers, but locks need a single writer;"
-                            + " open the manager with a URL that lists the hosts without a mode");
-        }
-        return HostList.isIn(pool.getJdbcUrl())
-                ? ofApplication.openPoolLikeThis(
-                        product.parse(BackendUrl.parse(HostList.urlLike(pool))).pool())
-                : ofApplication;
+        return new JdbcLockBackend(TableSettings.of(table), Target.ofApplication(dataSource));
     }
 
     /**
@@ -128,41 +148,89 @@ public final class JdbcLockBackend implements LockBackend {
      * @throws io.polylock.LockBackendException if the table could not be created
      */
     public void createTable() {
-        backend.createTable();
+        database.await(Deadline.in(DETECTION_TIME_LIMIT)).tableCreation().run();
     }
 
     /** Deletes the rows of locks that were unused for this time, and returns their number. */
     long deleteIdleRows(Duration retention) {
-        return backend.deleteIdleRows(retention);
+        return cleanup.run(retention);
     }
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return backend.tryAcquire(request);
+        UnaryOperator<Acquisition> answered = acquiring(request);
+        return answered.apply(acquires.run(request));
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return backend.renew(request);
+        return renewals.renew(request);
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return backend.release(request);
+        return released(request, releases.run(request));
     }
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return backend.feature(type);
+        return BackendFeature.find(features, type);
     }
 
     @Override
     public void close() {
-        backend.close();
+        if (closed.compareAndSet(false, true)) {
+            database.close();
+            cleanup.runAtClose();
+            executor.close();
+            target.connections().onClose().run();
+        }
     }
 
     @Override
     public String toString() {
-        return backend.toString();
+        return database.toString();
+    }
+
+    /** To be called before an acquire request is sent. The result takes its answer. */
+    private UnaryOperator<Acquisition> acquiring(LockRequest request) {
+        Optional<Consumer<Acquisition>> signals =
+                database.parts().map(parts -> parts.signals().acquiring(request));
+        return answer -> {
+            signals.ifPresent(waiting -> waiting.accept(answer));
+            cleanup.startIfDue(request.name());
+            return answer;
+        };
+    }
+
+    private Ownership released(LockRequest request, ReleaseResult result) {
+        database.get().signals().released(request, result);
+        return result.ownership();
+    }
+
+    private final class Features implements Fencing, Handover, AsyncRequests {
+
+        @Override
+        public LockBackend backend() {
+            return JdbcLockBackend.this;
+        }
+
+        @Override
+        public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
+            UnaryOperator<Acquisition> answered = acquiring(request);
+            return acquires.submit(request).thenApply(answered);
+        }
+
+        @Override
+        public CompletionStage<Ownership> release(LockRequest request) {
+            return releases.submit(request).thenApply(result -> released(request, result));
+        }
+
+        @Override
+        public Acquisition handOver(OwnerToken giver, LockRequest heir) {
+            return executor.run(
+                    Deadline.in(heir.answerWithin()),
+                    connection -> database.get().writers().handOver(connection, giver, heir));
+        }
     }
 }

@@ -19,7 +19,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /** Selects the parts of a backend at the first connection, unless the product is known before. Thread-safe. */
-final class DatabaseSelection implements DialectSource {
+public final class DatabaseSelection implements DialectSource {
 
     private static final String UNKNOWN = "the database";
 
@@ -32,7 +32,7 @@ final class DatabaseSelection implements DialectSource {
     @GuardedBy("this")
     private boolean closed;
 
-    DatabaseSelection(Target target, TableSettings settings) {
+    public DatabaseSelection(Target target, TableSettings settings) {
         this.target = target;
         this.settings = settings;
         this.ofUnknown = new SqlErrors(
@@ -42,31 +42,31 @@ final class DatabaseSelection implements DialectSource {
         target.product().ifPresent(this::select);
     }
 
-    OperationExecutor executor() {
+    public OperationExecutor executor() {
         return executor;
     }
 
     /** Empty before the first connection. */
-    Optional<DatabaseParts> parts() {
+    public Optional<DatabaseParts> parts() {
         return selected;
     }
 
     /** The parts for an operation of the executor, or after one. */
-    DatabaseParts get() {
+    public DatabaseParts get() {
         return selected.orElseThrow();
     }
 
-    LeaseStatements leasesOf(LockRequest request) {
+    public LeaseStatements leasesOf(LockRequest request) {
         return request.isRead() ? get().readers() : get().writers();
     }
 
     /** Connects if the product is not known yet. */
-    DatabaseParts await(Deadline deadline) {
+    public DatabaseParts await(Deadline deadline) {
         return selected.orElseGet(() -> executor.run(deadline, connection -> get()));
     }
 
     /** Closes the signals, and selects nothing afterwards. */
-    void close() {
+    public void close() {
         synchronized (this) {
             closed = true;
         }

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Runs the statements that show and revoke locks. Only a revocation may use a reserved connection. Thread-safe. */
-record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) implements Inspection {
+public record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) implements Inspection {
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {

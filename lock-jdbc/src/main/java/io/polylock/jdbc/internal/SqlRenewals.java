@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * Renews leases, and notices a renewal that repeats one whose answer is overdue. The server may have been replaced, and the first renewal
  * would tell that only at the end of its long time limit. Thread-safe.
  */
-final class SqlRenewals implements BatchRenewal {
+public final class SqlRenewals implements BatchRenewal {
 
     private static final long OVERDUE_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -43,14 +43,14 @@ final class SqlRenewals implements BatchRenewal {
     private final RowTurns<Ownership> ofReaders;
     private final Map<OwnerToken, Long> startNanos = new ConcurrentHashMap<>();
 
-    SqlRenewals(DatabaseSelection database, Queues queues) {
+    public SqlRenewals(DatabaseSelection database, Queues queues) {
         this.database = database;
         this.executor = database.executor();
         this.ofReaders = queues.renewalTurns(this::renewOn);
     }
 
     /** Readers take turns, because hundreds of them may renew in one row. The only holder of an exclusive lock waits for nothing. */
-    Ownership renew(LockRequest request) {
+    public Ownership renew(LockRequest request) {
         Deadline deadline = Deadline.in(request.answerWithin());
         Supplier<Ownership> renewal = () -> request.isRead()
                 ? ofReaders.run(request, deadline)

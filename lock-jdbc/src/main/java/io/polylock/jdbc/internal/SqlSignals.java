@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The release signals of a database whose product may be unknown until the first connection. Thread-safe. */
-record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
+public record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
 
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
