@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import static io.polylock.jdbc.internal.table.NamedParameters.valuesOf;
+
 import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
@@ -70,12 +72,12 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
             connection.limitWait();
         }
         NamedStatement statement = table.checked(connection, LockSql.ACQUIRE);
-        return granted(request, statement.row(Parameters.of(request), RowReader::exclusiveAcquisition));
+        return granted(request, statement.row(valuesOf(request), RowReader::exclusiveAcquisition));
     }
 
     @Override
     public Acquisition handOver(TimedConnection connection, OwnerToken giver, LockRequest heir) throws SQLException {
-        Map<String, Object> parameters = Parameters.of(heir);
+        Map<String, Object> parameters = valuesOf(heir);
         parameters.put("giver", giver.value());
         return granted(heir, table.checked(connection, LockSql.HAND_OVER).row(parameters, RowReader::acquisition));
     }
@@ -83,13 +85,13 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
     @Override
     public Ownership renew(TimedConnection connection, LockRequest request) throws SQLException {
         return table.checked(connection, LockSql.RENEW)
-                .row(Parameters.of(request), RowReader::ownership)
+                .row(valuesOf(request), RowReader::ownership)
                 .orElse(Ownership.ABSENT);
     }
 
     @Override
     public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
-        Map<String, Object> parameters = Parameters.of(request);
+        Map<String, Object> parameters = valuesOf(request);
         parameters.put("releaser", ownWaiterId.get());
         ReleaseResult result = table.checked(connection, LockSql.RELEASE)
                 .row(parameters, RowReader::releaseResult)
@@ -132,7 +134,7 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
         try {
             return table.checked(connection, LockSql.REACQUIRE)
                     .waitingUntil(connection.deadline().within(longestWait))
-                    .row(Parameters.of(request), RowReader::conclusiveAcquisition)
+                    .row(valuesOf(request), RowReader::conclusiveAcquisition)
                     .flatMap(Function.identity());
         } catch (SQLException e) {
             // the other statement may wait for the row longer, because that does not shorten its lease

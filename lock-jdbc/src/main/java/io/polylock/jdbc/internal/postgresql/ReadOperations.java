@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.postgresql;
 
+import static io.polylock.jdbc.internal.table.NamedParameters.valuesOf;
+
 import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
@@ -80,7 +82,7 @@ record ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> 
 
     @Override
     public void holdBack(TimedConnection connection, LockRequest request) throws SQLException {
-        table.checked(connection, ReadSql.HOLD_BACK).row(Parameters.of(request), row -> true);
+        table.checked(connection, ReadSql.HOLD_BACK).row(valuesOf(request), row -> true);
     }
 
     /** A signal may precede the commit, because the requests of the signalled clients then wait for the row. */

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
+import io.polylock.spi.LockRequest;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
@@ -12,6 +15,16 @@ import java.util.regex.Pattern;
 public record NamedParameters(String text, List<String> names) {
 
     private static final Pattern PARAMETER = Pattern.compile("(?<!:):([a-zA-Z]+)");
+
+    /** The values of the parameters name, owner, label and ttl. The map can take further ones. */
+    public static Map<String, Object> valuesOf(LockRequest request) {
+        Map<String, Object> values = new HashMap<>();
+        values.put("name", request.name().value());
+        values.put("owner", request.owner().value());
+        values.put("label", request.label());
+        values.put("ttl", request.ttlMicros());
+        return values;
+    }
 
     public static NamedParameters of(String sql) {
         return new NamedParameters(

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.polylock.jdbc.internal.table.NamedParameters;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A statement with a value for each question mark.
@@ -14,14 +15,14 @@ import java.util.Map;
  */
 public record BoundSql(String text, List<?> values) {
 
-    /** Names, owners and labels are sent as bytes, so that no character set of the connection changes them. */
-    static byte[] bytes(String text) {
-        return text.getBytes(UTF_8);
+    /** Sends names, owners and labels as bytes, so that no character set of the connection changes them. */
+    static BoundSql of(String text, Stream<?> values) {
+        Stream<?> sent = values.map(value -> value instanceof String string ? string.getBytes(UTF_8) : value);
+        return new BoundSql(text, sent.toList());
     }
 
     static BoundSql of(NamedParameters statement, Map<String, ?> values) {
-        return new BoundSql(
-                statement.text(), statement.names().stream().map(values::get).toList());
+        return of(statement.text(), statement.names().stream().map(values::get));
     }
 
     /** Hides the values, which include owner tokens. */

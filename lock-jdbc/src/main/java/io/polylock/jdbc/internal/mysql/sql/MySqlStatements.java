@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql.sql;
 
-import static io.polylock.jdbc.internal.mysql.sql.BoundSql.bytes;
+import static io.polylock.jdbc.internal.table.NamedParameters.valuesOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.jdbc.internal.table.NamedParameters;
 import io.polylock.spi.LockName;
@@ -13,7 +14,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,7 +60,7 @@ public final class MySqlStatements {
             Comparator.comparing(request -> request.name().value());
 
     /** Longer than the column. */
-    private static final byte[] NO_OWNER = bytes("-".repeat(33));
+    private static final String NO_OWNER = "-".repeat(33);
 
     private static final String NOW = "TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(6))";
     private static final String IDLE = "GREATEST(expires, token) < " + NOW + " - ? AND IF(" + ReadStatements.GROUP
@@ -123,26 +123,26 @@ public final class MySqlStatements {
 
     /** The key is the fencing token, or at least {@link #CONTENDED}. The time of a group is endless. */
     public BoundSql acquire(LockRequest request, Interest interest) {
-        Map<String, Object> values = values(request);
+        Map<String, Object> values = valuesOf(request);
         values.put("waits", interest == Interest.WAITS ? 1 : 0);
         return BoundSql.of(acquire, values);
     }
 
     /** The key is that of {@link #acquire}, with the real time of a group. There is none if the lock is free. */
     public BoundSql handOver(OwnerToken giver, LockRequest heir) {
-        Map<String, Object> values = values(heir);
-        values.put("giver", bytes(giver.value()));
+        Map<String, Object> values = valuesOf(heir);
+        values.put("giver", giver.value());
         return BoundSql.of(handOver, values);
     }
 
     /** There is no key if the lock is free. */
     public BoundSql renew(LockRequest request) {
-        return BoundSql.of(renew, values(request));
+        return BoundSql.of(renew, valuesOf(request));
     }
 
     /** There is no key if the lock is free. */
     public BoundSql release(LockRequest request) {
-        return BoundSql.of(release, values(request));
+        return BoundSql.of(release, valuesOf(request));
     }
 
     /**
@@ -158,13 +158,13 @@ public final class MySqlStatements {
             int waits = interest.apply(request.name()) == Interest.WAITS ? 1 : 0;
             Collections.addAll(
                     values,
-                    bytes(request.name().value()),
-                    bytes(request.owner().value()),
-                    bytes(request.label()),
+                    request.name().value(),
+                    request.owner().value(),
+                    request.label(),
                     waits,
                     request.ttlMicros());
         }
-        return new BoundSql(acquireAll.computeIfAbsent(rows, this::acquireAllText), values);
+        return BoundSql.of(acquireAll.computeIfAbsent(rows, this::acquireAllText), values.stream());
     }
 
     /**
@@ -177,17 +177,15 @@ public final class MySqlStatements {
         List<Object> values = new ArrayList<>();
         for (int i = 0; i < rows; i++) {
             LockRequest request = requests.get(Math.min(i, requests.size() - 1));
-            Collections.addAll(
-                    values,
-                    bytes(request.name().value()),
-                    i < requests.size() ? bytes(request.owner().value()) : NO_OWNER);
+            values.add(request.name().value());
+            values.add(i < requests.size() ? request.owner().value() : NO_OWNER);
         }
-        return new BoundSql(releaseAll.computeIfAbsent(rows, this::releaseAllText), values);
+        return BoundSql.of(releaseAll.computeIfAbsent(rows, this::releaseAllText), values.stream());
     }
 
     /** Renews leases in the {@link #ROW_ORDER}. The count is that of the renewed ones. */
     public BoundSql renewAll(Collection<LockRequest> requests) {
-        return new BoundSql(
+        return BoundSql.of(
                 expand(
                         "UPDATE (SELECT CAST(? AS BINARY) n, CAST(? AS BINARY) o, ? ttl"
                                 + " UNION ALL SELECT ?, ?, ?".repeat(requests.size() - 1)
@@ -196,17 +194,14 @@ public final class MySqlStatements {
                 requests.stream()
                         .sorted(ROW_ORDER)
                         .flatMap(request -> Stream.<Object>of(
-                                bytes(request.name().value()),
-                                bytes(request.owner().value()),
-                                request.ttlMicros()))
-                        .toList());
+                                request.name().value(), request.owner().value(), request.ttlMicros())));
     }
 
     /** Ends a lease if it is still that of a row that was read before. The count is then 1. */
     public BoundSql revoke(LockRow lease) {
-        return new BoundSql(
+        return BoundSql.of(
                 expand("UPDATE $TABLE SET expires = 0 WHERE $WRITABLE AND name = ? AND token = ? AND expires > $NOW"),
-                List.of(bytes(lease.name()), lease.token()));
+                Stream.of(lease.name(), lease.token()));
     }
 
     /** Reads {@link LockRow}s, and waits for no other transaction. */
@@ -235,7 +230,7 @@ public final class MySqlStatements {
     public BoundSql idleness(String after, Duration unusedFor, int limit) {
         return new BoundSql(
                 "SELECT name, " + IDLE + " FROM " + table + " WHERE name >= ? ORDER BY name LIMIT ?",
-                List.of(TimeUnit.MICROSECONDS.convert(unusedFor), successor(bytes(after)), limit));
+                List.of(TimeUnit.MICROSECONDS.convert(unusedFor), successor(after.getBytes(UTF_8)), limit));
     }
 
     /** Deletes those rows that are still idle. Only the syntax for several tables accepts the hint. */
@@ -244,10 +239,9 @@ public final class MySqlStatements {
                 expand("DELETE $TABLE FROM $TABLE FORCE INDEX (PRIMARY) WHERE $WRITABLE AND name IN "),
                 names,
                 " AND " + IDLE);
-        return new BoundSql(
+        return BoundSql.of(
                 delete.text(),
-                Stream.concat(delete.values().stream(), Stream.of(TimeUnit.MICROSECONDS.convert(unusedFor)))
-                        .toList());
+                Stream.concat(delete.values().stream(), Stream.of(TimeUnit.MICROSECONDS.convert(unusedFor))));
     }
 
     /** The rows have no blanks, because the driver does not keep a statement of more than 4,096 characters. */
@@ -285,23 +279,12 @@ public final class MySqlStatements {
     }
 
     private static BoundSql withNames(String before, Collection<String> names, String after) {
-        return new BoundSql(
-                before + "(?" + ", ?".repeat(names.size() - 1) + ")" + after,
-                names.stream().map(BoundSql::bytes).toList());
+        return BoundSql.of(before + "(?" + ", ?".repeat(names.size() - 1) + ")" + after, names.stream());
     }
 
     /** The smallest larger name. It is never empty, which MariaDB may be set to treat as null. */
     private static byte[] successor(byte[] name) {
         return Arrays.copyOf(name, name.length + 1);
-    }
-
-    static Map<String, Object> values(LockRequest request) {
-        Map<String, Object> values = new HashMap<>();
-        values.put("name", bytes(request.name().value()));
-        values.put("owner", bytes(request.owner().value()));
-        values.put("label", bytes(request.label()));
-        values.put("ttl", request.ttlMicros());
-        return values;
     }
 
     /** The table comes last, because the name of a database may look like a parameter. */

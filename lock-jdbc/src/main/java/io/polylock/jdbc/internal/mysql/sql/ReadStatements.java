@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql.sql;
 
-import static io.polylock.jdbc.internal.mysql.sql.BoundSql.bytes;
+import static io.polylock.jdbc.internal.table.NamedParameters.valuesOf;
 
 import io.polylock.jdbc.internal.table.GroupFormat;
 import io.polylock.jdbc.internal.table.NamedParameters;
@@ -176,17 +176,17 @@ public final class ReadStatements {
 
     /** The key is that of {@link MySqlStatements#renew}. */
     public BoundSql renew(LockRequest request) {
-        return BoundSql.of(renew, MySqlStatements.values(request));
+        return BoundSql.of(renew, valuesOf(request));
     }
 
     /** The key is {@link #ENDED}, 4 if other entries remain, or {@link MySqlStatements#OTHER_OWNER}. There is none if the lock is free. */
     public BoundSql release(LockRequest request) {
-        return BoundSql.of(release, MySqlStatements.values(request));
+        return BoundSql.of(release, valuesOf(request));
     }
 
     /** Needs no column {@code readers}. */
     public BoundSql holdBack(LockRequest request) {
-        return BoundSql.of(holdBack, MySqlStatements.values(request));
+        return BoundSql.of(holdBack, valuesOf(request));
     }
 
     /**
@@ -199,17 +199,17 @@ public final class ReadStatements {
         return BoundSql.of(
                 compact,
                 Map.of(
-                        "name", bytes(group.name()),
+                        "name", group.name(),
                         "token", group.token(),
-                        "seen", bytes(group.readers()),
-                        "kept", bytes(kept),
+                        "seen", group.readers(),
+                        "kept", kept,
                         "end", group.endOfLastMember()));
     }
 
     private static Map<String, Object> values(LockRequest request, Interest interest) {
-        Map<String, Object> values = MySqlStatements.values(request);
-        values.put("group", bytes(request.owner().value().substring(0, 8) + " shared 0"));
-        values.put("label", bytes(GroupFormat.LABEL));
+        Map<String, Object> values = valuesOf(request);
+        values.put("group", request.owner().value().substring(0, 8) + " shared 0");
+        values.put("label", GroupFormat.LABEL);
         values.put("waits", interest == Interest.WAITS ? 1 : 0);
         return values;
     }

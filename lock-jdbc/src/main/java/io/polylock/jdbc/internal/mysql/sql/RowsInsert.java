@@ -19,10 +19,8 @@ record RowsInsert(String head, NamedParameters row, String tail) {
     }
 
     BoundSql bind(List<Map<String, Object>> rows) {
-        return new BoundSql(
+        return BoundSql.of(
                 head + String.join(",", Collections.nCopies(rows.size(), row.text())) + tail,
-                rows.stream()
-                        .flatMap(values -> BoundSql.of(row, values).values().stream())
-                        .toList());
+                rows.stream().flatMap(values -> row.names().stream().map(values::get)));
     }
 }

@@ -2,26 +2,15 @@
 package io.polylock.jdbc.internal.postgresql.sql;
 
 import io.polylock.spi.LockRequest;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The parameters of the statements for leases. */
+/** The parameters of the statements for several leases. */
 public final class Parameters {
 
     private Parameters() {}
-
-    /** For one lease. The map can take further parameters. */
-    public static Map<String, Object> of(LockRequest request) {
-        Map<String, Object> values = new HashMap<>();
-        values.put("name", request.name().value());
-        values.put("owner", request.owner().value());
-        values.put("label", request.label());
-        values.put("ttl", request.ttlMicros());
-        return values;
-    }
 
     /** For a statement that acquires or finds several leases. */
     public static Map<String, Object> ofAll(List<LockRequest> requests) {
