@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import static io.polylock.jdbc.internal.mysql.MySqlTable.names;
+
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.internal.driver.SqlErrors;
@@ -70,8 +72,10 @@ record MySqlBatchRenewal(
      */
     @Override
     public void beforeRepetition(List<LockRequest> requests, Deadline deadline) {
-        boolean isLocked = executor.run(deadline, connection -> !table.unlocked(connection, names(requests))
-                .containsAll(table.rows(connection, names(requests)).keySet()));
+        List<String> names = names(requests);
+        boolean isLocked = executor.run(deadline, connection -> !table.unlocked(connection, names)
+                .containsAll(
+                        table.rows(connection, names, LockRow.Columns.OF_LEASE).keySet()));
         if (isLocked) {
             throw errors.rowLocked();
         }
@@ -136,9 +140,5 @@ record MySqlBatchRenewal(
                                 : new RenewResult.Answered(Ownership.OTHER_OWNER))
                         .orElse(new RenewResult.Answered(Ownership.ABSENT)))
                 .toList();
-    }
-
-    private static List<String> names(List<LockRequest> requests) {
-        return requests.stream().map(request -> request.name().value()).toList();
     }
 }

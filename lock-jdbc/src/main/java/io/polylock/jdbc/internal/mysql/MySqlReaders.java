@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import static io.polylock.jdbc.internal.mysql.MySqlTable.names;
+
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.LentConnection;
@@ -24,6 +26,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Acquires, renews and releases readers, each in one statement. Thread-safe.
@@ -143,11 +146,8 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
     }
 
     private Collection<LockRow> read(TimedConnection connection, List<LockRequest> requests) throws SQLException {
-        List<String> names = requests.stream()
-                .map(request -> request.name().value())
-                .distinct()
-                .toList();
-        return table.rows(connection, names, LockRow.Columns.WITH_READERS).values();
+        return table.rows(connection, Set.copyOf(names(requests)), LockRow.Columns.WITH_READERS)
+                .values();
     }
 
     private void compact(TimedConnection connection, LockRow row, Deadline onServer) throws SQLException {

@@ -16,6 +16,7 @@ import io.polylock.jdbc.internal.mysql.sql.TableStructure;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.jdbc.internal.table.SchemaFile;
 import io.polylock.spi.LockName;
+import io.polylock.spi.LockRequest;
 import java.lang.System.Logger.Level;
 import java.net.URLDecoder;
 import java.sql.SQLException;
@@ -124,11 +125,11 @@ final class MySqlTable {
         return found;
     }
 
-    /** Reads the rows of some locks, by name. */
-    Map<String, LockRow> rows(TimedConnection connection, Collection<String> names) throws SQLException {
-        return rows(connection, names, LockRow.Columns.OF_LEASE);
+    static List<String> names(List<LockRequest> requests) {
+        return requests.stream().map(request -> request.name().value()).toList();
     }
 
+    /** Reads the rows of some locks, by name. */
     Map<String, LockRow> rows(TimedConnection connection, Collection<String> names, LockRow.Columns columns)
             throws SQLException {
         BoundSql query = statements(connection).rows(names, columns);

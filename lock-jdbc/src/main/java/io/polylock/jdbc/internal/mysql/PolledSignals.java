@@ -204,6 +204,7 @@ final class PolledSignals implements TableSignals {
     }
 
     private Map<String, LockRow> read(List<String> names, Duration timeLimit) {
-        return executor.runSubscription(Deadline.in(timeLimit), connection -> table.rows(connection, names));
+        return executor.runSubscription(
+                Deadline.in(timeLimit), connection -> table.rows(connection, names, LockRow.Columns.OF_LEASE));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import static io.polylock.jdbc.internal.mysql.MySqlTable.names;
+
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.LentConnection;
@@ -119,12 +121,12 @@ record SharedWrites(
     /** @param start the time of the statement that has acquired the locks */
     private Map<String, Decision<Acquisition>> readResults(
             TimedConnection connection, List<LockRequest> requests, long start) {
-        List<String> names =
-                new ArrayList<>(requests.stream().map(SharedWrites::name).toList());
+        List<String> names = new ArrayList<>(names(requests));
         names.addAll(Collections.nCopies(rows(requests) - names.size(), names.get(0)));
         try {
             Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)));
-            return bySubject(requests, request -> Optional.ofNullable(rows.get(name(request)))
+            return bySubject(requests, request -> Optional.ofNullable(
+                            rows.get(request.name().value()))
                     .flatMap(row -> decide(request, row, start))
                     .orElseGet(Decision.Undecided::new));
         } catch (SQLException | LockBackendException e) {
@@ -167,9 +169,5 @@ record SharedWrites(
     private static <R> Map<String, Decision<R>> bySubject(
             List<LockRequest> requests, Function<LockRequest, Decision<R>> decision) {
         return requests.stream().collect(Collectors.toMap(Decision::subject, decision));
-    }
-
-    private static String name(LockRequest request) {
-        return request.name().value();
     }
 }
