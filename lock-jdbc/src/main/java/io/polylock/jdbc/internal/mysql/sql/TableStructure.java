@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The columns, keys, engine and triggers of a lock table, and what is wrong with them. Immutable. */
-public final class TableStructure {
+public record TableStructure(List<String> parts) {
 
     private static final String READ =
             """
@@ -36,12 +36,6 @@ public final class TableStructure {
 
     /** A trigger or a generated key would replace the answer of a statement, and another key would let it change another row. */
     private static final Pattern FORBIDDEN = Pattern.compile("(?s)trigger .*|unique key on .*|.* auto_increment.*");
-
-    private final List<String> parts;
-
-    public TableStructure(List<String> parts) {
-        this.parts = parts;
-    }
 
     /** Reads one row for each part. A user sees only the parts on which it has rights. */
     public static BoundSql query(String database, String table) {
