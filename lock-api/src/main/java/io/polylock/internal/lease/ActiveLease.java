@@ -71,7 +71,7 @@ public final class ActiveLease {
         this.handoverSeries = handoverSeries;
         this.releaser = releaser;
 
-        this.state = new LeaseState(new LeaseExpiry(context.clock(), grant.validity(), options));
+        this.state = new LeaseState(context.clock(), grant.validity(), options);
         this.requestPermit = new RequestPermit(context.clock());
         this.context = context;
         this.exclusive = options.isExclusive();
@@ -121,11 +121,6 @@ public final class ActiveLease {
     /** As at the grant, because an extension may have options with another number of permits. */
     boolean isExclusive() {
         return exclusive;
-    }
-
-    /** The TTL that the application has chosen. That of the first request may be longer, because of a minimum hold. */
-    Duration ttl() {
-        return state.options().ttl();
     }
 
     LockRequest renewalRequest(Duration timeLimit) {
@@ -253,7 +248,7 @@ public final class ActiveLease {
      * a timer would only occupy memory. That does not hold after an extension.
      */
     private void releaseAfterMinHold(Duration delay) {
-        if (extensionSent || delay.compareTo(ttl()) <= 0) {
+        if (extensionSent || delay.compareTo(state.ttl()) <= 0) {
             releaser.releaseLater(this, delay);
         }
     }

@@ -84,7 +84,9 @@ public final class LeaseHandle implements Lease {
 
     /** The time until a third of the TTL is left of the validity. Zero or less if that is over or the lease is not held. */
     public Duration untilLastThird() {
-        return isHeld() ? lease.state().remainingValidity().minus(lease.ttl().dividedBy(3)) : Duration.ZERO;
+        return isHeld()
+                ? lease.state().remainingValidity().minus(lease.state().ttl().dividedBy(3))
+                : Duration.ZERO;
     }
 
     /** Ends the lease and its renewals while its holder may still work. The store keeps the lock until the TTL ends. */

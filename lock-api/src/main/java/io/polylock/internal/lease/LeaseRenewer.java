@@ -48,7 +48,7 @@ record LeaseRenewer(EngineContext context) {
     }
 
     long intervalNanos(ActiveLease lease) {
-        return lease.ttl().toNanos() / context.settings().renewal().perTtl();
+        return lease.state().ttl().toNanos() / context.settings().renewal().perTtl();
     }
 
     /** The usual time limit of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */

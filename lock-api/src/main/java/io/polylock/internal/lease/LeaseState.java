@@ -4,6 +4,8 @@ package io.polylock.internal.lease;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
+import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.Ownership;
@@ -15,8 +17,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The state of one lease: first held, then ended by its holder or lost. Thread-safe. Its monitor guards all parts of a
- * lease that change. Nothing inside it blocks or calls the application, but it plans timers there.
+ * The state of one lease: first held, then ended by its holder or lost. It expires with its validity or its maximum hold, whichever
+ * is earlier. Thread-safe. Its monitor guards all parts of a lease that change.
+ * Nothing inside it blocks or calls the application, but it plans timers there.
  * {@code docs/architecture.md} has the order of the monitors.
  */
 public final class LeaseState {
@@ -44,8 +47,23 @@ public final class LeaseState {
      */
     record Renewal(Phase phase, Duration ttl, long marginNanos, Optional<Loss> loss) {}
 
+    private final LockClock clock;
+    private final long startNanos;
+
     @GuardedBy("this")
-    private final LeaseExpiry leaseExpiry;
+    private LockOptions options;
+
+    @GuardedBy("this")
+    private Validity validity;
+
+    @GuardedBy("this")
+    private long maxHoldStartNanos;
+
+    @GuardedBy("this")
+    private long minHoldStartNanos;
+
+    @GuardedBy("this")
+    private boolean renewalUnanswered;
 
     @GuardedBy("this")
     private final List<Consumer<? super LossCause>> lossActions = new ArrayList<>();
@@ -71,43 +89,60 @@ public final class LeaseState {
     @GuardedBy("this")
     private LockClock.Scheduled nextRenewal = () -> {};
 
-    LeaseState(LeaseExpiry leaseExpiry) {
-        this.leaseExpiry = leaseExpiry;
+    /** Must be called after the store has granted the lock, because the minimum hold is counted from now. */
+    LeaseState(LockClock clock, Validity validity, LockOptions options) {
+        this.clock = clock;
+        this.startNanos = validity.startNanos();
+        this.options = options;
+        this.validity = validity;
+        this.maxHoldStartNanos = startNanos;
+        this.minHoldStartNanos = clock.nanoTime();
     }
 
     synchronized Phase phase() {
         return phase;
     }
 
-    synchronized LockOptions options() {
-        return leaseExpiry.options();
+    /** The TTL that the application has chosen. That of the first request may be longer, because of a minimum hold. */
+    synchronized Duration ttl() {
+        return options.ttl();
     }
 
-    /** Replaces the options, unless the lease is over. */
-    synchronized void restart(LockOptions options, long sentNanos) {
-        if (phase == Phase.HELD && leaseExpiry.causeIfExpired().isEmpty()) {
-            leaseExpiry.restart(options, sentNanos);
+    /** Counts the minimum and maximum hold of other options from a request that the store has just confirmed, unless the lease is over. */
+    synchronized void restart(LockOptions newOptions, long sentNanos) {
+        if (phase == Phase.HELD && causeIfExpired().isEmpty()) {
+            options = newOptions;
+            maxHoldStartNanos = sentNanos;
+            minHoldStartNanos = clock.nanoTime();
             nextRenewal.cancel();
         }
     }
 
-    /** The time for which the holder may rely on the lease. */
+    /** The time for which the holder may rely on the lease, also if the machine slept. */
     public synchronized Duration remaining() {
-        return phase == Phase.HELD ? leaseExpiry.remaining() : Duration.ZERO;
+        return phase != Phase.HELD || validity.machineSlept(clock)
+                ? Duration.ZERO
+                : Duration.ofNanos(Math.max(0, remainingNanos() - validity.unseenNanos(clock)));
     }
 
     /** The time for which the store certainly keeps the lock, which may be beyond the maximum hold. */
     synchronized Duration remainingValidity() {
-        return Duration.ofNanos(leaseExpiry.remainingValidityNanos());
+        return Duration.ofNanos(Math.max(0, validity.remainingNanos(clock.nanoTime()) - validity.unseenNanos(clock)));
     }
 
     /** The time until the holder must stop, by the monotonic clock alone. */
     synchronized long remainingNanos() {
-        return leaseExpiry.remainingMonotonicNanos();
+        long now = clock.nanoTime();
+        return Math.min(validity.remainingNanos(now), remainingHoldNanos(now));
     }
 
+    private synchronized long remainingHoldNanos(long now) {
+        return options.maxHold().map(Checks::saturatedNanos).orElse(Long.MAX_VALUE) - (now - maxHoldStartNanos);
+    }
+
+    /** The start of the last request that the store has confirmed. */
     synchronized long validityStartNanos() {
-        return leaseExpiry.validityStartNanos();
+        return validity.startNanos();
     }
 
     /** The time between the request that was granted and the end of the lease. */
@@ -145,7 +180,7 @@ public final class LeaseState {
 
     /** Schedules the next renewal. Does nothing if the lease is over or has no renewal. */
     synchronized void setNextRenewal(Supplier<LockClock.Scheduled> schedule) {
-        if (phase == Phase.HELD && options().renewal() == LockOptions.Renewal.AUTOMATIC) {
+        if (phase == Phase.HELD && options.renewal() == LockOptions.Renewal.AUTOMATIC) {
             nextRenewal.cancel();
             nextRenewal = schedule.get();
         }
@@ -160,19 +195,20 @@ public final class LeaseState {
     }
 
     synchronized void renewalSent() {
-        leaseExpiry.renewalSent();
+        renewalUnanswered = true;
     }
 
     /**
      * Extends the lease, unless it is lost or has expired. Both are decided in one step, because a lease that was reported as not held
-     * must not be held again.
+     * must not be held again. Ignores a late answer if the store has confirmed a later request.
      */
-    synchronized Renewal renewed(Validity validity) {
+    synchronized Renewal renewed(Validity newValidity) {
         Optional<Loss> loss = loseIfExpired();
-        Duration ttl = leaseExpiry.ttl();
-        long marginNanos = leaseExpiry.remainingValidityNanos();
-        if (phase != Phase.LOST) {
-            leaseExpiry.renewed(validity);
+        Duration ttl = Duration.ofNanos(validity.lengthNanos() + validity.driftNanos());
+        long marginNanos = remainingValidity().toNanos();
+        if (phase != Phase.LOST && newValidity.startNanos() - validity.startNanos() >= 0) {
+            validity = newValidity;
+            renewalUnanswered = false;
         }
         return new Renewal(phase, ttl, marginNanos, loss);
     }
@@ -196,7 +232,19 @@ public final class LeaseState {
     }
 
     synchronized Optional<Loss> loseIfExpired() {
-        return leaseExpiry.causeIfExpired().flatMap(this::lose);
+        return causeIfExpired().flatMap(this::lose);
+    }
+
+    /** The cause of the loss if the lease has ended by the monotonic clock; otherwise empty. */
+    private synchronized Optional<LossCause> causeIfExpired() {
+        long now = clock.nanoTime();
+        if (remainingHoldNanos(now) <= 0) {
+            return Optional.of(LossCause.MAX_HOLD);
+        }
+        if (validity.remainingNanos(now) <= 0) {
+            return Optional.of(renewalUnanswered ? LossCause.UNREACHABLE : LossCause.EXPIRED);
+        }
+        return Optional.empty();
     }
 
     /** Marks the lease as lost, because a renewal did not find it in the store. A later release has nothing to do. */
@@ -211,18 +259,22 @@ public final class LeaseState {
     private synchronized void endAs(Phase finalPhase) {
         phase = finalPhase;
         lossActions.clear();
-        heldNanos = leaseExpiry.heldNanos();
+        heldNanos = clock.nanoTime() - startNanos;
         expiryCheck.cancel();
         nextRenewal.cancel();
     }
 
+    /**
+     * The TTL of a renewal. It covers the rest of the minimum hold, but no more, so that the lock of a process that ends
+     * after its minimum hold is soon free.
+     */
     synchronized Duration renewalTtl() {
-        return leaseExpiry.renewalTtl();
+        return Durations.max(remainingMinHold(), options.ttl());
     }
 
     /** The time until the lock may be released in the store; zero if it may be released now. */
     synchronized Duration remainingMinHold() {
-        return leaseExpiry.remainingMinHold();
+        return Duration.ofNanos(Math.max(0, options.minHold().toNanos() - (clock.nanoTime() - minHoldStartNanos)));
     }
 
     /**
@@ -274,6 +326,6 @@ public final class LeaseState {
         if (found == Ownership.OTHER_OWNER) {
             return LossCause.TAKEN;
         }
-        return leaseExpiry.mayHaveExpired() ? LossCause.EXPIRED : LossCause.REVOKED;
+        return remainingNanos() <= 0 || validity.machineSlept(clock) ? LossCause.EXPIRED : LossCause.REVOKED;
     }
 }

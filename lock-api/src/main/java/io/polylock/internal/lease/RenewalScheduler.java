@@ -135,7 +135,8 @@ public final class RenewalScheduler {
         long now = context.nanoTime();
         EngineSettings.Renewal settings = context.settings().renewal();
         for (ActiveLease lease : leases) {
-            Duration delay = Durations.min(lease.ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
+            Duration delay =
+                    Durations.min(lease.state().ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
             scheduleWith(lease, key(lease, now + delay.toNanos(), maxBatch));
         }
     }
