@@ -59,22 +59,12 @@ public record LeaseFactory(
         }
         waitQueues.leaseStarted(lease);
         LeaseHandle handle = LeaseHandle.of(lease);
-        OptionalLong callStart = OptionalLong.empty();
         try {
             // For a permit, this selects the call and starts the next wait for the slot.
-            callStart = attemptContext.recipient().claim();
+            OptionalLong callStart = attemptContext.recipient().claim();
             // Published before the timers start, so that listeners do not get the event about a loss first.
             if (callStart.isPresent()) {
-                long waitedNanos = context.nanoTime() - callStart.getAsLong();
-                context.eventPublisher()
-                        .acquired(
-                                slot.lockName(),
-                                waitedNanos,
-                                attemptContext.wokenBy(),
-                                grant.fencingToken(),
-                                lease.id());
-            } else {
-                lease.hideFromListeners();
+                lease.announce(context.nanoTime() - callStart.getAsLong(), attemptContext.wokenBy());
             }
             lease.scheduleExpiry();
             if (options.renewal() == LockOptions.Renewal.AUTOMATIC) {
@@ -82,9 +72,6 @@ public record LeaseFactory(
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
-            if (callStart.isEmpty()) {
-                lease.hideFromListeners();
-            }
             handle.releaseUnused(); // on this thread, because no other may be available
             throw noTimer;
         }
