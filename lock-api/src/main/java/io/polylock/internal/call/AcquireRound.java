@@ -12,7 +12,6 @@ import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.Recipient;
-import io.polylock.internal.request.ServerLimiters;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockName;
 import java.time.Duration;
@@ -52,12 +51,11 @@ public record AcquireRound(EngineContext context, CallContext calls) {
                 .toList();
         calls.lifecycle().requireOpen();
 
-        ServerLimiters.Places places = context.acquireLimiter().tryEnter(possible.size() < 2 ? List.of() : possible);
-        try {
-            return places.count() < 2 ? Result.NONE : ask(locks, possible.subList(0, places.count()), timeLimit);
-        } finally {
-            places.leave();
+        if (possible.size() < 2) {
+            return Result.NONE;
         }
+        return context.acquireLimiter()
+                .runInFreePlaces(possible, slots -> slots.size() < 2 ? Result.NONE : ask(locks, slots, timeLimit));
     }
 
     /** A round asks for one permit of a lock. If that is taken, the call searches for another. */

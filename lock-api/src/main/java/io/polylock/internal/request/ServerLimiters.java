@@ -78,17 +78,26 @@ public final class ServerLimiters {
         return started.thenCompose(result -> result);
     }
 
-    /** Takes places for requests of the calling thread, up to the first slot that would get more than half of the free ones. */
-    public Places tryEnter(List<Slot> slots) {
-        Places places = new Places();
-        for (Slot slot : slots) {
-            RequestLimiter limiter = limiterOf(slot);
-            if (!limiter.tryEnter(places.count())) {
-                break;
+    /**
+     * Runs requests of the calling thread in places that are free now.
+     *
+     * @param requests gets the slots before the first one that would get more than half of the free places
+     */
+    public <T> T runInFreePlaces(List<Slot> slots, Function<List<Slot>, T> requests) {
+        List<RequestLimiter> taken = new ArrayList<>();
+        try {
+            for (Slot slot : slots) {
+                RequestLimiter limiter = limiterOf(slot);
+                if (!limiter.tryEnter(taken.size())) {
+                    break;
+                }
+                taken.add(limiter);
             }
-            places.taken.add(limiter);
+            return requests.apply(slots.subList(0, taken.size()));
+        } finally {
+            taken.forEach(RequestLimiter::giveBack);
+            taken.stream().distinct().forEach(RequestLimiter::startWaiting);
         }
-        return places;
     }
 
     private RequestLimiter limiterOf(Slot slot) {
@@ -96,21 +105,5 @@ public final class ServerLimiters {
         return store.asyncRequests(slot.mode()).isPresent()
                 ? limiters.computeIfAbsent(server, newLimiter)
                 : blockingLimiters.computeIfAbsent(server, newBlockingLimiter);
-    }
-
-    /** The places of one thread, which must {@link #leave} them once. */
-    public static final class Places {
-        private final List<RequestLimiter> taken = new ArrayList<>();
-
-        private Places() {}
-
-        public int count() {
-            return taken.size();
-        }
-
-        public void leave() {
-            taken.forEach(RequestLimiter::giveBack);
-            taken.stream().distinct().forEach(RequestLimiter::startWaiting);
-        }
     }
 }
