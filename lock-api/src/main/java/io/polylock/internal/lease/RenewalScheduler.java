@@ -13,7 +13,6 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -24,8 +23,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>{@link #schedule} adds a lease to a batch of leases with similar TTLs that are due at about the same time.
- *   <li>When the batch is due, the timer passes the leases of each server to a {@link RenewalQueue} of that server.
+ *   <li>When the batch is due, the timer passes the leases of each server to a queue of that server.
  *   <li>{@link LeaseRenewer} sends the renewals with a long time limit, in one request for several leases if the store can do that.
  *   <li>A lease without an answer after the usual time limit gets further renewals with that limit, on other threads. So does a lease
  *       that has waited in its queue for half of its remaining time. Not earlier, because a slow database would keep its row locked.
@@ -97,6 +98,21 @@ public final class RenewalScheduler {
         @Override
         public int hashCode() {
             return Long.hashCode(dueNanos);
+        }
+    }
+
+    /**
+     * Leases that may share a request and wait for a thread. A thread takes as many as it can, so that a slow store gets larger requests
+     * instead of a longer queue.
+     */
+    private record RenewalQueue(
+            Executor threads, TimeLimit timeLimit, int maxBatch, BlockingQueue<ActiveLease> waiting) {
+
+        /** Removes the leases of one request. Returns none if earlier threads have taken all. */
+        List<ActiveLease> take() {
+            List<ActiveLease> taken = new ArrayList<>();
+            waiting.drainTo(taken, maxBatch);
+            return taken;
         }
     }
 
@@ -208,7 +224,7 @@ public final class RenewalScheduler {
     }
 
     private void startRequests(RenewalQueue queue, List<ActiveLease> leases) {
-        queue.add(leases);
+        queue.waiting().addAll(leases);
         for (int left = leases.size(); left > 0; left -= queue.maxBatch()) {
             try {
                 queue.threads().execute(() -> renew(queue.take(), queue));
@@ -243,7 +259,7 @@ public final class RenewalScheduler {
                 .lane(name, context.settings().threads().renewals()));
         return queues.computeIfAbsent(
                 List.of(server, name, key.mode, key.intervalMagnitude, key.maxSize),
-                absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new ArrayDeque<>()));
+                absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new LinkedBlockingQueue<>()));
     }
 
     /**
