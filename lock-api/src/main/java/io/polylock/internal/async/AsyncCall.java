@@ -45,12 +45,9 @@ public final class AsyncCall<T> {
     }
 
     private void run(LeaseHandle lease) {
-        if (result.isDone()) {
-            CompletableFuture<?> unused = lease.startReleaseOfUnused();
-            return;
-        }
-        if (!lease.isHeld()) {
-            // Other stages have used the threads of the manager for too long, or the machine slept.
+        if (result.isDone() || !lease.isHeld()) {
+            // The application has ended the call, other stages have used the threads of the manager for too long, or
+            // the machine slept.
             CompletableFuture<?> unused = lease.startReleaseOfUnused();
             LossCause cause = lease.lossCause().orElse(LossCause.EXPIRED);
             result.completeExceptionally(new LeaseLostException(lease.lockName(), cause));

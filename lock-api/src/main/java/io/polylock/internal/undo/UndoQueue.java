@@ -227,11 +227,8 @@ public final class UndoQueue {
         synchronized (this) {
             closed = true;
             running = List.copyOf(entries.values());
-            entries.clear();
-            entriesPerLock.clear();
-            entriesPerServer.clear();
         }
-        running.forEach(entry -> eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP));
+        running.forEach(entry -> end(entry, UndoStep.GIVEN_UP));
     }
 
     private void execute(Entry entry) {
