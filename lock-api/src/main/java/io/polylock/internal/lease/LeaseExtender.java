@@ -18,7 +18,7 @@ public record LeaseExtender(EngineContext context, RenewalScheduler renewalSched
     public void extend(Lease lease, LockName name, LockOptions options) {
         options.checkTogether(context.settings());
         if (!(lease instanceof LeaseHandle handle)
-                || !handle.activeLease().context().equals(context)
+                || !handle.activeLease().context().store().equals(context.store())
                 || !handle.lockName().equals(name.value())) {
             throw new IllegalArgumentException(
                     "lock '" + name + "' cannot extend the " + lease + ": use a lock of the same manager and name");
