@@ -259,20 +259,20 @@ public final class SlotSearch {
         untried.clear(slot.permit());
         taken.set(slot.permit());
         contended = contended.and(answer);
-        timeoutReason.contended(contended);
+        timeoutReason.add(contended);
     }
 
     private AttemptResult exhausted() {
         synchronized (this) {
             isComplete = untried.isEmpty();
-            timeoutReason.contended(contended);
+            timeoutReason.add(contended);
         }
         context.eventPublisher().contended(name, contended.freeIn());
         return contended;
     }
 
     private synchronized AttemptResult failed(AttemptResult.Failed failed) {
-        timeoutReason.failed(failed.after(context.nanoTime() - sentNanos, timeLimit, context.answerWithin()));
+        timeoutReason.add(failed.after(context.nanoTime() - sentNanos, timeLimit, context.answerWithin()));
         failure = Optional.of(failed);
         asking = false;
         return failed;

@@ -33,6 +33,12 @@ final class HeadSchedule {
     /** Without release signals, a series of hand-overs lasts this many times longer than the pause after it. */
     private static final int SERIES_PER_PAUSE = 5;
 
+    /** The longest time for which a queue stays without a waiter. */
+    private static final Duration KEPT_EMPTY = Duration.ofMillis(100);
+
+    /** A shorter wait does not pause before its first request, because that would leave too little time for the answer. */
+    private static final long SHORT_WAIT_NANOS = Duration.ofMillis(100).toNanos();
+
     enum Signals {
         /** The store has no release signals or refuses the subscription. */
         UNAVAILABLE,
@@ -57,6 +63,7 @@ final class HeadSchedule {
     private WokenBy reason = WokenBy.FIRST_ASK;
     private long requestStart;
     private long roundTripNanos;
+    private long signalsTrustedUntil;
     private Signals signals = Signals.UNUSED;
     private boolean heldByOtherManager;
     private boolean answerOutdated;
@@ -74,6 +81,7 @@ final class HeadSchedule {
         this.polling = engineSettings.polling();
         this.nextRequest = clock.nanoTime();
         this.requestStart = nextRequest;
+        this.signalsTrustedUntil = nextRequest;
         this.pollInterval = new PollInterval(polling);
         this.turns = turns;
     }
@@ -111,14 +119,17 @@ final class HeadSchedule {
         requestAt(now, WokenBy.POLL);
     }
 
-    /** A call has joined the empty queue, and does not pause before its first request. */
-    void requestForNewCall(long now) {
-        awaitsOtherManager = false;
-        requestAt(now, WokenBy.FIRST_ASK);
+    /** A call has joined the empty queue. It keeps a running pause, unless its wait is short. */
+    void newCall(long remainingNanos, long now) {
+        if (nanosUntilNextRequest(now) <= 0 || remainingNanos < SHORT_WAIT_NANOS) {
+            awaitsOtherManager = false;
+            requestAt(now, WokenBy.FIRST_ASK);
+        }
     }
 
-    boolean isSignalled() {
-        return reason == WokenBy.SIGNAL;
+    /** The time for which the queue stays without a waiter. It ends with a signal, which the backend must then pass on. */
+    Duration timeToStayEmpty() {
+        return reason == WokenBy.SIGNAL ? Duration.ZERO : KEPT_EMPTY;
     }
 
     /** Returns whether the store reports the next release, so that a request before it is useless. */
@@ -136,12 +147,24 @@ final class HeadSchedule {
         return turns.isShared() && (hasSignals() || signals == Signals.REQUESTED);
     }
 
-    boolean isHeldByOtherManager() {
-        return heldByOtherManager;
+    boolean isHeldElsewhere() {
+        return heldByOtherManager || awaitsOtherManager;
     }
 
-    long nanosSinceRequest(long now) {
-        return now - requestStart;
+    /** A wait is about to end. With signals, a request that was sent just now is enough. */
+    void askOnceMore(long now) {
+        if (!hasSignals() || now - requestStart > SHORT_WAIT_NANOS) {
+            askAgain(now);
+        }
+    }
+
+    /** Makes a request due now if the lock may be free. With signals, which may be late, that happens once in a poll interval at most. */
+    void askAgain(long now) {
+        boolean trustsSignals = hasSignals() && !awaitsOtherManager && now - signalsTrustedUntil < 0;
+        if (isHeldElsewhere() && !trustsSignals) {
+            signalsTrustedUntil = now + polling.max().toNanos();
+            requestNow(now);
+        }
     }
 
     /** The time that the last contended answer took. */
@@ -149,10 +172,23 @@ final class HeadSchedule {
         return roundTripNanos;
     }
 
-    void contended(AttemptResult.Contended answer, long now) {
+    /** The request was contended or has failed. */
+    void notGranted(AttemptResult result, long now) {
+        awaitsOtherManager = false;
+        if (result instanceof AttemptResult.Contended answer) {
+            contended(answer, now);
+        } else {
+            turns.pauseEnded();
+            requestAt(now + withJitter(pollInterval.next()), WokenBy.POLL);
+        }
+        if (answerOutdated) {
+            requestAt(now, WokenBy.SIGNAL); // A release while the request was in flight may have come after its answer.
+        }
+    }
+
+    private void contended(AttemptResult.Contended answer, long now) {
         Optional<Duration> holderTtl = answer.freeIn();
         roundTripNanos = now - requestStart;
-        awaitsOtherManager = false;
         heldByOtherManager = true;
         turns.otherManagerSeen();
         turns.pauseUsed();
@@ -169,7 +205,6 @@ final class HeadSchedule {
         } else {
             requestAt(now + pause, WokenBy.POLL);
         }
-        repeatIfOutdated(now);
     }
 
     /** Readers hold the lock, and the first waiter has to hold them back again after this time. */
@@ -191,20 +226,6 @@ final class HeadSchedule {
     void readerEnded(long now) {
         answerOutdated = true;
         requestAt(now, WokenBy.LOCAL_RELEASE);
-    }
-
-    void failed(long now) {
-        turns.pauseEnded();
-        awaitsOtherManager = false;
-        requestAt(now + withJitter(pollInterval.next()), WokenBy.POLL);
-        repeatIfOutdated(now);
-    }
-
-    /** A release while the request was in flight may have come after its answer. */
-    private void repeatIfOutdated(long now) {
-        if (answerOutdated) {
-            requestAt(now, WokenBy.SIGNAL);
-        }
     }
 
     /** A lease of this manager holds the lock. */

@@ -4,6 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.queue.AttemptResult.Failed.Evidence;
 import io.polylock.internal.queue.AttemptResult.Obstacle;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;
@@ -29,27 +30,27 @@ public final class TimeoutReason {
     private Optional<Duration> freeIn = Optional.empty();
     private Optional<String> holderLabel = Optional.empty();
     private boolean inspected;
-    private Optional<LockBackendException> failure = Optional.empty();
-    private boolean failureCutShort;
+    private Optional<AttemptResult.Failed> failed = Optional.empty();
 
-    public void contended(AttemptResult.Contended answer) {
-        seenHeld = true;
-        freeIn = answer.freeIn();
-        obstacle = answer.obstacle();
-        failure = Optional.empty();
-    }
-
-    /** A request that was cut short does not replace a failure that says more about the store. */
-    public void failed(AttemptResult.Failed failed) {
-        boolean wasCutShort = failed.evidence() == AttemptResult.Failed.Evidence.WEAK;
-        if (!wasCutShort || failure.isEmpty() || failureCutShort) {
-            failure = Optional.of(failed.failure());
-            failureCutShort = wasCutShort;
+    /** Takes the result of a request. One that was cut short does not replace a failure that says more about the store. */
+    public void add(AttemptResult result) {
+        if (result instanceof AttemptResult.Contended answer) {
+            seenHeld = true;
+            freeIn = answer.freeIn();
+            obstacle = answer.obstacle();
+            failed = Optional.empty();
+        } else if (result instanceof AttemptResult.Failed last
+                && (last.evidence() == Evidence.STRONG || !isStoreAtFault())) {
+            failed = Optional.of(last);
         }
     }
 
+    private boolean isStoreAtFault() {
+        return failed.isPresent() && failed.get().evidence() == Evidence.STRONG;
+    }
+
     void heldByThisManager() {
-        contended(AttemptResult.Contended.TAKEN);
+        add(AttemptResult.Contended.TAKEN);
         holderLabel = Optional.empty();
         released();
     }
@@ -89,9 +90,10 @@ public final class TimeoutReason {
     /** Creates a timeout if the lock was held by another owner, and a failure if the store did not answer. */
     public RuntimeException exception(Waiter waiter, Duration waited, long grantsAhead) {
         LockName name = waiter.slot().lockName();
+        Optional<LockBackendException> failure = failed.map(AttemptResult.Failed::failure);
         boolean storeAnswered =
                 seenHeld || waiter.origin().start() == Waiter.Start.LATE || (grantsAhead > 0 && failure.isEmpty());
-        if (!storeAnswered && failure.isPresent() && failureCutShort) {
+        if (!storeAnswered && failure.isPresent() && !isStoreAtFault()) {
             return new LockBackendException(
                     failure.get().outcome(),
                     "lock '" + name + "': the wait ended after " + waited
@@ -100,7 +102,7 @@ public final class TimeoutReason {
                             + failure.get().getMessage() + ")",
                     failure.get());
         }
-        if (!storeAnswered || (failure.isPresent() && !failureCutShort)) {
+        if (!storeAnswered || isStoreAtFault()) {
             return failure.orElseGet(() -> new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + name + "': the store did not answer the calls before this one in the queue within "

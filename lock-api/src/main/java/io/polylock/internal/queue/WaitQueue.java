@@ -6,7 +6,6 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.queue.Waiter.State;
-import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals.Subscription;
@@ -28,24 +27,17 @@ public final class WaitQueue {
     /** While other managers wait, further hand-overs go only to calls that have waited since before the series. */
     private static final int HANDOVERS_WHILE_OTHERS_WAIT = 3;
 
-    /** The longest time for which a queue stays without a waiter. */
-    private static final Duration KEPT_EMPTY = Duration.ofMillis(100);
-
-    /** A shorter wait does not pause before its first request, because that would leave too little time for the answer. */
-    private static final long SHORT_WAIT_NANOS = Duration.ofMillis(100).toNanos();
-
     final LockName name;
+    final HeadSchedule headSchedule;
+    final TimeoutReason timeoutReason = new TimeoutReason();
 
     private final EngineSettings engineSettings;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
     private final Turns turns;
-    private final HeadSchedule headSchedule;
     private final ReaderAdmission readers = new ReaderAdmission();
-    private final TimeoutReason timeoutReason = new TimeoutReason();
     private Optional<Waiter> asking = Optional.empty();
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
-    private long signalsTrustedUntil;
     private long grants;
 
     WaitQueue(LockName name, EngineSettings engineSettings, Turns turns, LockClock clock) {
@@ -53,7 +45,6 @@ public final class WaitQueue {
         this.engineSettings = engineSettings;
         this.turns = turns;
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
-        this.signalsTrustedUntil = clock.nanoTime();
     }
 
     void add(Waiter waiter) {
@@ -68,23 +59,11 @@ public final class WaitQueue {
 
     /** Prepares the requests of a waiter that finds the queue empty while this manager does not hold the lock. */
     void startWith(Waiter first, long now) {
-        if (headSchedule.nanosUntilNextRequest(now) <= 0 || first.remainingNanos(now) < SHORT_WAIT_NANOS) {
-            headSchedule.requestForNewCall(now);
-        }
+        headSchedule.newCall(first.remainingNanos(now), now);
         first.origin().lastResult().ifPresent(result -> {
-            schedule(result, now);
-            remember(result);
+            headSchedule.notGranted(result, now);
+            timeoutReason.add(result);
         });
-    }
-
-    /** Returns whether the next call of this manager needs the subscription to take its turn. */
-    boolean takesTurns() {
-        return headSchedule.takesTurns();
-    }
-
-    /** The time for which the queue stays without a waiter. It ends with a signal, which the backend must then pass on. */
-    Duration timeToStayEmpty() {
-        return headSchedule.isSignalled() ? Duration.ZERO : KEPT_EMPTY;
     }
 
     /** Replaces the timer that removes the empty queue. */
@@ -188,20 +167,16 @@ public final class WaitQueue {
             return new WaitStep.Subscribe(this);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
-        if (untilNextRequest < remaining || !isHeldElsewhere() || waiter.finalCheckDone) {
+        if (untilNextRequest < remaining || !headSchedule.isHeldElsewhere() || waiter.finalCheckDone) {
             return new WaitStep.Pause(Math.min(untilNextRequest, remaining));
         }
         long untilFinalCheck = waiter.nanosUntilFinalCheck(now, headSchedule.roundTripNanos());
         return untilFinalCheck > 0 ? new WaitStep.Pause(untilFinalCheck) : finalCheck(waiter, now);
     }
 
-    private boolean isHeldElsewhere() {
-        return headSchedule.isHeldByOtherManager() || headSchedule.awaitsOtherManager();
-    }
-
     /**
      * Prepares the end of a wait without another planned request: reads the holder of the lock, and asks once more, because a
-     * signal may be late. With signals, a request that was sent just now is enough.
+     * signal may be late.
      */
     private WaitStep finalCheck(Waiter waiter, long now) {
         if (headSchedule.awaitsOtherManager()) {
@@ -209,47 +184,19 @@ public final class WaitQueue {
             return nextStep(waiter, now);
         }
         waiter.finalCheckDone = true;
-        if (!headSchedule.hasSignals() || headSchedule.nanosSinceRequest(now) > SHORT_WAIT_NANOS) {
-            askAgain(now);
-        }
+        headSchedule.askOnceMore(now);
         return timeoutReason.startInspection() ? new WaitStep.Inspect(this) : nextStep(waiter, now);
-    }
-
-    /** Makes a request due now if the lock may be free. With signals, which may be late, that happens once in a poll interval at most. */
-    void askAgain(long now) {
-        boolean trustsSignals =
-                headSchedule.hasSignals() && !headSchedule.awaitsOtherManager() && now - signalsTrustedUntil < 0;
-        if (isHeldElsewhere() && !trustsSignals) {
-            signalsTrustedUntil = now + engineSettings.polling().max().toNanos();
-            headSchedule.requestNow(now);
-        }
     }
 
     /** The answer for an admitted reader does not decide when the queue asks again, because it may be older than the last one. */
     void notGranted(Waiter waiter, AttemptResult result, long now) {
         if (isAskingForAll(waiter)) {
             asking = Optional.empty();
-            schedule(result, now);
+            headSchedule.notGranted(result, now);
         }
         waiter.isAskingAsAdmitted = false;
         readers.notGranted(result);
-        remember(result);
-    }
-
-    private void schedule(AttemptResult result, long now) {
-        if (result instanceof AttemptResult.Contended contended) {
-            headSchedule.contended(contended, now);
-        } else {
-            headSchedule.failed(now);
-        }
-    }
-
-    private void remember(AttemptResult result) {
-        if (result instanceof AttemptResult.Contended contended) {
-            timeoutReason.contended(contended);
-        } else if (result instanceof AttemptResult.Failed failed) {
-            timeoutReason.failed(failed);
-        }
+        timeoutReason.add(result);
     }
 
     void heldByThisManager(long now) {
@@ -264,16 +211,13 @@ public final class WaitQueue {
      * would otherwise keep the lock.
      */
     boolean continues(HandoverSeries series, long now) {
-        boolean isTurnOver =
-                series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT && takesTurns() && !turns.assumesDeadManager();
+        boolean isTurnOver = series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT
+                && headSchedule.takesTurns()
+                && !turns.assumesDeadManager();
         return series.mayContinue(now, engineSettings)
                 && isWriterFirst()
                 && first().filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
                         .isPresent();
-    }
-
-    void releaseStarts() {
-        headSchedule.releaseStarts();
     }
 
     void leaseEnded(HandoverSeries series, Optional<ReleaseOutcome> outcome, long now) {
@@ -287,31 +231,13 @@ public final class WaitQueue {
         timeoutReason.heldByThisManager();
     }
 
-    void signalled(long now) {
-        headSchedule.signalled(now);
-        timeoutReason.released();
-    }
-
-    void signalledWhileHeldByThisManager(long now) {
-        headSchedule.signalledWhileHeldByThisManager(now);
-        timeoutReason.released();
-    }
-
     void subscribed(Subscription confirmed, long now) {
         subscription = Optional.of(confirmed);
         headSchedule.subscribed(now);
     }
 
-    void notSubscribed(HeadSchedule.Signals why) {
-        headSchedule.notSubscribed(why);
-    }
-
     Optional<Subscription> subscription() {
         return subscription;
-    }
-
-    void inspected(Holder holder, AttemptResult.Obstacle obstacle) {
-        timeoutReason.inspected(holder, obstacle);
     }
 
     RuntimeException timeoutException(Waiter waiter, Duration waited) {

@@ -152,7 +152,7 @@ public final class WaitQueues {
             queue.granted(waiter, now());
             markHeldByThisManager(queue);
         });
-        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.takesTurns());
+        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.headSchedule.takesTurns());
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -188,7 +188,8 @@ public final class WaitQueues {
 
     private Effects removeLater(WaitQueue empty) {
         try {
-            empty.planRemoval(Optional.of(timer.after(empty.timeToStayEmpty(), () -> removeIfEmpty(empty))));
+            empty.planRemoval(
+                    Optional.of(timer.after(empty.headSchedule.timeToStayEmpty(), () -> removeIfEmpty(empty))));
             return Effects.NONE;
         } catch (RuntimeException | Error noTimer) {
             return removeNow(empty);
@@ -222,7 +223,7 @@ public final class WaitQueues {
         if (queue == null || giver.slot().isRead()) {
             return Optional.empty();
         }
-        queue.releaseStarts();
+        queue.headSchedule.releaseStarts();
         Optional<Waiter> next = queue.first()
                 .filter(first -> queue.continues(giver.handoverSeries(), now()) && !queue.isAsking(first))
                 .filter(first -> first.state == State.QUEUED && first.remainingNanos(now()) > 0);
@@ -269,7 +270,7 @@ public final class WaitQueues {
     public void askAgain(Waiter waiter) {
         Optional<Waiter> first;
         synchronized (this) {
-            queueOf(waiter).ifPresent(queue -> queue.askAgain(now()));
+            queueOf(waiter).ifPresent(queue -> queue.headSchedule.askAgain(now()));
             first = queueOf(waiter).flatMap(WaitQueue::first);
         }
         first.ifPresent(Waiter::wakeUp);
@@ -334,13 +335,15 @@ public final class WaitQueues {
             }
             boolean isHeld = ownLeases.containsKey(queue.name);
             if (isHeld) {
-                queue.signalledWhileHeldByThisManager(now());
+                queue.headSchedule.signalledWhileHeldByThisManager(now());
             } else {
-                queue.signalled(now());
+                queue.headSchedule.signalled(now());
             }
+            queue.timeoutReason.released();
             // The timer removes the queue, because this is a thread of the backend.
-            boolean isUnused =
-                    queue.isEmpty() && !isHeld && queue.timeToStayEmpty().isZero();
+            boolean isUnused = queue.isEmpty()
+                    && !isHeld
+                    && queue.headSchedule.timeToStayEmpty().isZero();
             effects = isUnused ? removeLater(queue) : Effects.wake(queue.first(), List.of());
         }
         effects.run();
@@ -364,11 +367,11 @@ public final class WaitQueues {
     }
 
     synchronized void notSubscribed(WaitQueue queue, HeadSchedule.Signals why) {
-        queue.notSubscribed(why);
+        queue.headSchedule.notSubscribed(why);
     }
 
     public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {
-        queue.inspected(holder, obstacle);
+        queue.timeoutReason.inspected(holder, obstacle);
     }
 
     /** Creates the exception for a waiter whose time is over. */
