@@ -25,7 +25,6 @@ import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Waits for a lock on behalf of one call: asks the queue of the lock for the next step, carries it out and reports its
@@ -40,7 +39,6 @@ public final class AcquireLoop implements AcquireSteps {
     private final EventPublisher events;
     private final Waiter waiter;
     private Optional<PendingStep<Optional<LeaseHandle>>> pending = Optional.empty();
-    private Duration pauseTime = Duration.ZERO;
     private boolean hasAsked;
     private boolean contendedPublished;
 
@@ -60,17 +58,17 @@ public final class AcquireLoop implements AcquireSteps {
     }
 
     @Override
-    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
+    public Progress runUntilPause() throws InterruptedException {
         while (true) {
             if (pending.isPresent()) {
                 PendingStep<Optional<LeaseHandle>> step = pending.get();
                 if (!step.answer().isDone()) {
-                    return Optional.empty();
+                    return new Progress.Pending(step.answer());
                 }
                 pending = Optional.empty();
                 Optional<LeaseHandle> lease = step.rest().run();
                 if (lease.isPresent()) {
-                    return lease;
+                    return new Progress.Done(lease.get());
                 }
                 continue;
             }
@@ -88,24 +86,13 @@ public final class AcquireLoop implements AcquireSteps {
                     // The lock is held by this manager, or other calls are first in the queue.
                     publishContended(Optional.empty());
                 }
-                pauseTime = Duration.ofNanos(pause.nanos());
-                return Optional.empty();
+                return new Progress.Paused(Duration.ofNanos(pause.nanos()));
             } else if (step instanceof WaitStep.TakeLease handedOver) {
-                return Optional.of(handedOver.lease());
+                return new Progress.Done(handedOver.lease());
             } else {
                 throw waitQueues.timeoutException(waiter);
             }
         }
-    }
-
-    @Override
-    public Optional<CompletableFuture<?>> pendingAnswer() {
-        return pending.map(PendingStep::answer);
-    }
-
-    @Override
-    public Duration pauseTime() {
-        return pauseTime;
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.acquire.AcquireLoop;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.Progress;
 import io.polylock.internal.acquire.StartPhase;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.CallerLoader;
@@ -161,20 +162,20 @@ public final class AsyncAcquire {
 
     private void run(CompletableFuture<Void> paused) {
         try {
-            Optional<LeaseHandle> lease = steps.runUntilPause();
-            Optional<CompletableFuture<?>> answer = steps.pendingAnswer();
-            if (answer.isPresent()) {
-                var unused = answer.get()
+            Progress progress = steps.runUntilPause();
+            if (progress instanceof Progress.Pending pending) {
+                var unused = pending.answer()
                         .whenComplete((value, failure) -> context.stepPool().execute(() -> run(paused)));
                 return;
             }
-            if (lease.isPresent()) {
-                succeed(lease.get());
-            } else if (steps.pauseTime().isZero()) {
-                wakeUp();
-            } else {
-                nextRun = context.workers().after(steps.pauseTime(), this::wakeUp);
+            if (progress instanceof Progress.Done done) {
+                succeed(done.lease());
+            } else if (progress instanceof Progress.Paused pause
+                    && !pause.time().isZero()) {
+                nextRun = context.workers().after(pause.time(), this::wakeUp);
                 cancelTimersIfEnded();
+            } else {
+                wakeUp();
             }
         } catch (InterruptedException managerClosed) {
             failClosed();

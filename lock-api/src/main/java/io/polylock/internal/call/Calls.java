@@ -7,6 +7,7 @@ import io.polylock.LockTimeoutException;
 import io.polylock.internal.acquire.AcquireLoop;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.Progress;
 import io.polylock.internal.acquire.StartPhase;
 import io.polylock.internal.async.AsyncAcquire;
 import io.polylock.internal.async.AsyncCall;
@@ -150,12 +151,12 @@ public final class Calls {
         AcquireSteps steps = newSteps(waiter, wait, context.blockingSender());
         try {
             steps.join();
-            Optional<LeaseHandle> lease = steps.runUntilPause();
-            while (lease.isEmpty()) {
-                pause.await(steps.pauseTime());
-                lease = steps.runUntilPause();
+            Progress progress = steps.runUntilPause();
+            while (progress instanceof Progress.Paused paused) {
+                pause.await(paused.time());
+                progress = steps.runUntilPause();
             }
-            return lease.get();
+            return ((Progress.Done) progress).lease(); // A blocking sender leaves no request pending.
         } finally {
             steps.leave().ifPresent(LeaseHandle::releaseUnused);
         }

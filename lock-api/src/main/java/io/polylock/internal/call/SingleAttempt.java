@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.Progress;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
@@ -16,7 +17,6 @@ import io.polylock.internal.request.RequestSender;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** The steps of a call with a wait of zero, which skips the queue. Its waiter has the time limit of a request. */
@@ -59,8 +59,8 @@ public final class SingleAttempt implements AcquireSteps {
     public void join() {}
 
     @Override
-    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
-        if (search.pendingAnswer().isEmpty()) {
+    public Progress runUntilPause() throws InterruptedException {
+        if (!search.isPending()) {
             timeLimitNanos = context.answerWithin().toNanos() - (context.nanoTime() - dueNanos);
             if (timeLimitNanos <= 0 || (!started && !decided.compareAndSet(false, true))) {
                 throw notSent();
@@ -69,18 +69,11 @@ public final class SingleAttempt implements AcquireSteps {
         }
         Optional<AttemptResult> result = search.advance();
         dueNanos = context.nanoTime();
-        return result.map(
-                last -> lease(waiter.name(), last).orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
-    }
-
-    @Override
-    public Optional<CompletableFuture<?>> pendingAnswer() {
-        return search.pendingAnswer();
-    }
-
-    @Override
-    public Duration pauseTime() {
-        return Duration.ZERO;
+        if (result.isEmpty()) {
+            return search.unfinished();
+        }
+        return new Progress.Done(
+                lease(waiter.name(), result.get()).orElseThrow(() -> search.timeoutException(waiter, Duration.ZERO)));
     }
 
     @Override

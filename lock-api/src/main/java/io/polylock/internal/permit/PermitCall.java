@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.Progress;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.lease.LeaseHandle;
@@ -12,6 +13,7 @@ import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,19 +35,19 @@ final class PermitCall implements AcquireSteps {
     private final Waiter waiter;
     private final List<Object> queueKey;
     private final SlotSearch search;
+
+    /** Completes only exceptionally, when the queue ends its calls. */
+    private final CompletableFuture<LeaseHandle> failure = new CompletableFuture<>();
+
     private volatile boolean queued;
     private volatile Phase phase = Phase.NEW;
 
     // used by the thread that runs the steps
     private long searchStartNanos;
     private boolean finalCheckDone;
-    private Duration pauseTime = Duration.ZERO;
 
     @GuardedBy("this")
     private Optional<LeaseHandle> granted = Optional.empty();
-
-    @GuardedBy("this")
-    private Optional<Throwable> failure = Optional.empty();
 
     @GuardedBy("this")
     private boolean left;
@@ -74,8 +76,8 @@ final class PermitCall implements AcquireSteps {
     }
 
     @Override
-    public Optional<LeaseHandle> runUntilPause() throws InterruptedException {
-        if (search.pendingAnswer().isEmpty()) {
+    public Progress runUntilPause() throws InterruptedException {
+        if (!search.isPending()) {
             calls.lifecycle().requireOpen();
             Interrupts.check("while waiting for", waiter.name());
         }
@@ -85,10 +87,10 @@ final class PermitCall implements AcquireSteps {
         Optional<LeaseHandle> lease =
                 phase == Phase.SEARCHING ? search.advance().flatMap(this::searchEnded) : Optional.empty();
         lease = lease.or(this::takeResult);
-        if (lease.isEmpty() && phase == Phase.WAITING) {
-            planPause();
+        if (lease.isPresent()) {
+            return new Progress.Done(lease.get());
         }
-        return lease;
+        return phase == Phase.WAITING ? new Progress.Paused(planPause()) : search.unfinished();
     }
 
     private void start() {
@@ -125,7 +127,7 @@ final class PermitCall implements AcquireSteps {
     }
 
     /** Shortly before its deadline, the first call lets the queue ask once more for each slot. */
-    private void planPause() {
+    private Duration planPause() {
         long now = now();
         long remaining = waiter.remainingNanos(now);
         if (remaining <= 0) {
@@ -138,17 +140,7 @@ final class PermitCall implements AcquireSteps {
                 queues.slotWaiters(this).forEach(calls.waitQueues()::askAgain);
             }
         }
-        pauseTime = Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);
-    }
-
-    @Override
-    public Duration pauseTime() {
-        return pauseTime;
-    }
-
-    @Override
-    public Optional<CompletableFuture<?>> pendingAnswer() {
-        return search.pendingAnswer();
+        return Duration.ofNanos(finalCheckDone ? remaining : untilFinalCheck);
     }
 
     @Override
@@ -196,20 +188,12 @@ final class PermitCall implements AcquireSteps {
 
     /** @param cause an unchecked exception or an error */
     void fail(Throwable cause) {
-        synchronized (this) {
-            failure = Optional.of(cause);
-        }
+        failure.completeExceptionally(cause);
         waiter.wakeUp();
     }
 
-    private synchronized Optional<LeaseHandle> takeResult() {
-        failure.ifPresent(cause -> {
-            if (cause instanceof Error error) {
-                throw error;
-            }
-            throw (RuntimeException) cause;
-        });
-        return takeLease();
+    private Optional<LeaseHandle> takeResult() {
+        return failure.isDone() ? Optional.of(Futures.resultOf(failure)) : takeLease();
     }
 
     /** Forgets the lease, because a reference from here would keep it renewed after the application has lost it. */

@@ -7,6 +7,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.acquire.CallContext;
 import io.polylock.internal.acquire.PendingStep;
+import io.polylock.internal.acquire.Progress;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.Interrupts;
@@ -112,15 +113,23 @@ public final class SlotSearch {
         }
         pending = Optional.empty();
         AttemptResult result = attempt.rest().run();
-        if (result instanceof Contended) {
+        if (result instanceof Contended answer) {
+            if (asking) {
+                missed(next, answer);
+            }
             asking = false;
             return hasNext() ? Optional.empty() : Optional.of(exhausted());
         }
         return Optional.of(result instanceof AttemptResult.Failed failed ? failed(failed) : result);
     }
 
-    public Optional<CompletableFuture<?>> pendingAnswer() {
-        return pending.map(PendingStep::answer);
+    public boolean isPending() {
+        return pending.isPresent();
+    }
+
+    /** The progress of a call whose search is not over. */
+    public Progress unfinished() {
+        return pending.isPresent() ? new Progress.Pending(pending.get().answer()) : new Progress.Paused(Duration.ZERO);
     }
 
     public Slot nextSlot() {
@@ -190,15 +199,7 @@ public final class SlotSearch {
 
     private PendingStep<AttemptResult> ask(Slot slot) {
         asking = true;
-        PendingStep<AttemptResult> attempt =
-                calls.attempt().start(sender, slot, options, timeLimit, AttemptContext.firstAsk(recipient));
-        return new PendingStep<>(attempt.answer(), () -> {
-            AttemptResult result = attempt.rest().run();
-            if (result instanceof Contended answer) {
-                missed(slot, answer);
-            }
-            return result;
-        });
+        return calls.attempt().start(sender, slot, options, timeLimit, AttemptContext.firstAsk(recipient));
     }
 
     /** The slots on the server of the next one, so that the probe waits for no other server. */
