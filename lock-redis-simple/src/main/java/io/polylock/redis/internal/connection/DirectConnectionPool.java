@@ -89,7 +89,9 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public RedisConnection borrow(Deadline deadline) {
-        ConnectionPool.acquire(permits, deadline, place);
+        if (!permits.tryAcquire()) { // a free connection is not left idle until a waiting thread has woken up
+            ConnectionPool.acquire(permits, deadline, place);
+        }
         try {
             return lastUsed().orElseGet(() -> connect(deadline));
         } catch (RuntimeException | Error e) {
