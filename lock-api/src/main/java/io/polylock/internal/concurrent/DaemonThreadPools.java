@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Thread pools that are closed together. Their daemon threads start when a task needs them, and end after 5 idle
+ * Thread pools that are closed together. Their daemon threads start when a task needs them, and end after at most 5 idle
  * seconds. Thread-safe.
  */
 public final class DaemonThreadPools {
@@ -32,10 +32,12 @@ public final class DaemonThreadPools {
         this.name = name;
     }
 
+    /** A single thread ends after one idle second, because such a pool only keeps occasional tasks in order. */
     public ExecutorService open(String poolName, int threads) {
+        long idleSeconds = threads == 1 ? 1 : IDLE_SECONDS;
         return add(
                 poolName,
-                new ThreadPoolExecutor(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>()));
+                new ThreadPoolExecutor(threads, threads, idleSeconds, TimeUnit.SECONDS, new LinkedBlockingQueue<>()));
     }
 
     /** Starts a thread whenever none is idle. Such a thread ends after one idle second. */

@@ -16,12 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
  * @param channel the name of a channel that no other backend uses
  */
 public record SignalContext(
-        BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener, Executor tasks) {
-
-    public SignalContext(
-            BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener) {
-        this(threads, channel, timeouts, listener, new SerialExecutor(threads.pool("signal-tasks")));
-    }
+        BackendThreads threads, String channel, Timeouts timeouts, SignalSubscriber.Listener listener) {
 
     /**
      * The times after which a connection is checked or closed.
@@ -48,9 +43,9 @@ public record SignalContext(
     public void execute(Runnable task) {
         Runnable silent = new FutureTask<>(task, true);
         try {
-            tasks.execute(silent);
+            tasks().execute(silent);
         } catch (RejectedExecutionException closedOrNoThread) {
-            threads.after(Duration.ZERO, tasks, silent);
+            threads.after(Duration.ZERO, tasks(), silent);
         }
     }
 
@@ -61,7 +56,7 @@ public record SignalContext(
      */
     public Scheduled after(Duration delay, Runnable task) {
         FutureTask<?> cancellable = new FutureTask<>(task, true);
-        Optional<Scheduled> timer = threads.after(delay, tasks, cancellable);
+        Optional<Scheduled> timer = threads.after(delay, tasks(), cancellable);
         if (timer.isEmpty() && !threads.isClosed()) {
             throw new RejectedExecutionException("the JVM cannot start a thread");
         }
@@ -73,5 +68,9 @@ public record SignalContext(
 
     public long nanoTime() {
         return threads.clock().nanoTime();
+    }
+
+    private Executor tasks() {
+        return threads.pool("signal-tasks", 1);
     }
 }
