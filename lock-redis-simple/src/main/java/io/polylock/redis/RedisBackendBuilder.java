@@ -137,10 +137,7 @@ record RedisBackendBuilder(
         List<BackendFeature> features = new ArrayList<>();
         features.add((Fencing & Handover)
                 (giver, heir) -> operations.handOver(giver, heir).run(closable));
-        features.add(
-                executor instanceof JedisScriptExecutor
-                        ? new GuardedResending()
-                        : operations.batchRenewal(closable, () -> deployment == DeploymentMode.CLUSTER));
+
         signals.ifPresent(features::add);
         if (executor instanceof ClusterScriptExecutor cluster) {
             features.add(new ClusterInspection(keys, cluster, closable));
@@ -157,9 +154,12 @@ record RedisBackendBuilder(
         if (executor instanceof AsyncScriptExecutor async) {
             RedisAsyncRequests requests = new RedisAsyncRequests(backend, operations, async, closable);
             features.add(requests);
+            features.add(operations.batchRenewal(async, closable, () -> deployment == DeploymentMode.CLUSTER));
             if (deployment == DeploymentMode.SINGLE_SERVER) {
                 features.addAll(List.of(new RedisAsyncQuorumMember(requests), new RedisSplitPhase(requests)));
             }
+        } else {
+            features.add(new GuardedResending());
         }
         features.add(ReadLeases.of(
                 backend, request -> operations.holdBackReaders(request).run(closable)));

@@ -99,7 +99,7 @@ public final class ClusterInspection implements Inspection {
                 .flatMap(Optional::stream)
                 .toList();
         List<ScriptResult> results =
-                executor.runAll(names.stream().map(calls::inspect).toList(), deadline);
+                cluster.runAll(names.stream().map(calls::inspect).toList(), deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             inspection.holder(names.get(i), results.get(i).value()).ifPresent(holders::add);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
-import java.util.List;
 
 /** Rejects scripts after the backend was closed. Shared by the backend and all of its features. Thread-safe. */
 public final class ClosableScriptExecutor implements ScriptExecutor {
@@ -38,12 +36,6 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
         requireOpen();
         return executor.run(call, queue, deadline);
-    }
-
-    @Override
-    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-        requireOpen();
-        return executor.runAll(calls, deadline);
     }
 
     /** The executor without the check, for cleanup that other managers depend on, and for its loss listener. */

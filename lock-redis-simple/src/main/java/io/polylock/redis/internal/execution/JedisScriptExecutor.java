@@ -7,7 +7,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.RequestFailures;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
@@ -67,13 +66,6 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         } finally {
             reply.cancel(true); // ends the worker's wait for a connection, or for the client's next attempt
         }
-    }
-
-    @Override
-    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-        return calls.stream()
-                .map(call -> ScriptResult.of(() -> run(call, QueueKind.HOLDER, deadline)))
-                .toList();
     }
 
     public UnifiedJedis client() {

@@ -2,19 +2,14 @@
 package io.polylock.redis.internal.execution;
 
 import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
-import java.util.List;
 
 /** Runs Lua scripts on Redis. Thread-safe. */
 public interface ScriptExecutor extends AutoCloseable {
 
     /** Runs a script. Returns {@link ReplyValues#NOTHING} if the server replied {@code null}. */
     Object run(Script.Call call, QueueKind queue, Deadline deadline);
-
-    /** Runs several scripts in as few round trips as possible. The results are in the order of the calls. */
-    List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline);
 
     /**
      * Sets the listener for connections that broke, were silent or led to a replica. It must return quickly. Only an executor with

@@ -7,8 +7,9 @@ import io.polylock.internal.support.redis.LockReplies;
 import io.polylock.internal.support.redis.OneTimeLog;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.SharedRenewals;
+import io.polylock.redis.internal.execution.AsyncScriptExecutor;
+import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
-import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.QueuePosition;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
@@ -73,11 +74,14 @@ public final class RedisOperations {
     }
 
     /** Renews and probes many locks in few round trips. */
-    public BatchRenewal batchRenewal(ScriptExecutor executor, BooleanSupplier isCluster) {
+    public BatchRenewal batchRenewal(
+            AsyncScriptExecutor batches, ClosableScriptExecutor executor, BooleanSupplier isCluster) {
         return new SharedRenewals(
                 isCluster,
-                (leases, deadline) ->
-                        executor.runAll(leases.stream().map(calls::renew).toList(), deadline),
+                (leases, deadline) -> {
+                    executor.requireOpen();
+                    return batches.runAll(leases.stream().map(calls::renew).toList(), deadline);
+                },
                 reply -> LockReplies.ownership(reply, executor.place()),
                 (locks, deadline) -> executor.run(calls.probe(locks), QueueKind.ACQUIRE, deadline));
     }
