@@ -18,6 +18,7 @@ import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -96,7 +97,7 @@ class CompanionKeyIT {
                 end
                 local redis = {call = strict(redis.call), pcall = strict(redis.pcall)}
                 """;
-        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:"));
+        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:", Retention.DEFAULT));
         for (Script.Call call : List.of(
                 calls.acquire(week, Optional.empty()),
                 calls.join(week, Optional.empty(), Optional.empty()),

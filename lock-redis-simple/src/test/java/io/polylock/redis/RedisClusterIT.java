@@ -41,6 +41,7 @@ import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.ResendingClient;
 import io.polylock.spi.Sharding;
+import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -487,7 +488,7 @@ class RedisClusterIT {
                         requireNonNull(proxies.get(node.port().orElseThrow())).url())
                 .hosts()
                 .get(0));
-        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:"));
+        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:", Retention.DEFAULT));
         LockRequest request = fresh(NAME);
         try (parts;
                 ClusterScriptExecutor executor = new ClusterScriptExecutor(parts.threads, topology)) {

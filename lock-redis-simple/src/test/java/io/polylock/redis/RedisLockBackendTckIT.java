@@ -8,6 +8,7 @@ import io.polylock.servers.RedisFaults;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
+import io.polylock.spi.support.Retention;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.LockBackendTck;
 import java.util.Optional;
@@ -59,7 +60,7 @@ class RedisLockBackendTckIT extends LockBackendTck {
 
     record Simple() implements RedisBackendUnderTest {
 
-        private static final RedisKeys KEYS = new RedisKeys(RedisOptions.DEFAULTS.prefix());
+        private static final RedisKeys KEYS = new RedisKeys(RedisOptions.DEFAULTS.prefix(), Retention.DEFAULT);
 
         @Override
         public LockBackend open(String url) {

@@ -11,6 +11,7 @@ import io.polylock.servers.TestCertificates;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
+import io.polylock.spi.support.Retention;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.LockBackendTck;
 import java.util.Optional;
@@ -83,7 +84,7 @@ class RedisTlsAclTckIT extends LockBackendTck {
 
     private record Encrypted() implements RedisBackendUnderTest {
 
-        private static final RedisKeys KEYS = new RedisKeys(RedisOptions.DEFAULTS.prefix());
+        private static final RedisKeys KEYS = new RedisKeys(RedisOptions.DEFAULTS.prefix(), Retention.DEFAULT);
 
         @Override
         public LockBackend open(String url) {

@@ -19,10 +19,6 @@ public record RedisKeys(String prefix, Retention retention) {
     private static final String WAITING_MARK = "polylock\u0002";
     private static final String INCARNATION = MARK + "node";
 
-    public RedisKeys(String prefix) {
-        this(prefix, Retention.DEFAULT);
-    }
-
     public String lock(LockName name) {
         return prefix.concat(name.value());
     }

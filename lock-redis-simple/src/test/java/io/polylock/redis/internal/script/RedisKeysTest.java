@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.spi.LockName;
+import io.polylock.spi.support.Retention;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -46,7 +47,7 @@ public class RedisKeysTest {
     @MethodSource("names")
     void keepsTheCompanionInTheSlotOfTheLock(String name) {
         for (String prefix : List.of("", "lock:", "{app}:", "}", "{", "{}", "a{b}c:")) {
-            String lock = new RedisKeys(prefix).lock(new LockName(name));
+            String lock = new RedisKeys(prefix, Retention.DEFAULT).lock(new LockName(name));
 
             assertThat(JedisClusterCRC16.getSlot(RedisKeys.companion(lock)))
                     .as("slot of the companion of '%s'", lock)
@@ -95,7 +96,7 @@ public class RedisKeysTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "lock:", "polylock"})
     void recognizesNoKeyOfPolylockAsALock(String prefix) {
-        RedisKeys keys = new RedisKeys(prefix);
+        RedisKeys keys = new RedisKeys(prefix, Retention.DEFAULT);
 
         assertThat(keys.nameAt(RedisKeys.incarnation())).isEmpty();
         assertThat(names())
@@ -110,7 +111,7 @@ public class RedisKeysTest {
     @ParameterizedTest
     @MethodSource("names")
     void readsTheNameBackFromTheKey(String name) {
-        RedisKeys keys = new RedisKeys("lock:");
+        RedisKeys keys = new RedisKeys("lock:", Retention.DEFAULT);
 
         assertThat(keys.nameAt(keys.lock(new LockName(name)))).contains(new LockName(name));
         assertThat(keys.nameAt(name))
@@ -119,13 +120,13 @@ public class RedisKeysTest {
 
     @Test
     void escapesThePrefixInThePattern() {
-        assertThat(new RedisKeys("a*?[b]\\-^").pattern()).isEqualTo("a\\*\\?\\[b\\]\\\\\\-\\^*");
+        assertThat(new RedisKeys("a*?[b]\\-^", Retention.DEFAULT).pattern()).isEqualTo("a\\*\\?\\[b\\]\\\\\\-\\^*");
     }
 
     /** Some managed services refuse a script without keys. */
     @Test
     void everyScriptNamesAKeyOnTheNodeThatRunsIt() {
-        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:"));
+        ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:", Retention.DEFAULT));
 
         assertThat(calls.scan("0", 10).keys()).isNotEmpty();
         assertThat(calls.scanKeys(4_711, "0", 10).keys()).singleElement().satisfies(key -> assertThat(Slots.of(key))
