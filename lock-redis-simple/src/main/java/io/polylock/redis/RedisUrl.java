@@ -178,8 +178,8 @@ final class RedisUrl {
     }
 
     private Handshake handshake() {
-        requirePasswordOf(url.user(), url.password(), "a user must give a password");
-        requirePasswordOf(
+        given.requirePasswordOf(url.user(), url.password(), "a user must give a password");
+        given.requirePasswordOf(
                 given.text("sentinelUser"),
                 given.text("sentinelPassword"),
                 "a sentinelUser must give a sentinelPassword");
@@ -189,12 +189,6 @@ final class RedisUrl {
                 database(),
                 given.clientName(),
                 logins.servers().map(provider -> new CredentialsSource(threads, provider)));
-    }
-
-    private void requirePasswordOf(Optional<String> user, Optional<String> password, String rule) {
-        if (user.isPresent() && password.filter(text -> !text.isEmpty()).isEmpty()) {
-            throw new IllegalArgumentException("a " + url.scheme() + " URL that names " + rule + ": " + url);
-        }
     }
 
     private boolean isEncrypted() {

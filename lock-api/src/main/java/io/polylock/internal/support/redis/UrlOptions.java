@@ -40,6 +40,17 @@ public record UrlOptions(BackendUrl url) {
         return text(name);
     }
 
+    /**
+     * Checks that a user has a password.
+     *
+     * @param rule the end of the message, after "a URL that names"
+     */
+    public void requirePasswordOf(Optional<String> user, Optional<String> password, String rule) {
+        if (user.isPresent() && password.filter(text -> !text.isEmpty()).isEmpty()) {
+            throw new IllegalArgumentException("a " + url.scheme() + " URL that names " + rule + ": " + url);
+        }
+    }
+
     public int database(String text, int largest) {
         return number("the database in a " + url.scheme() + " URL", text.isEmpty() ? "0" : text, 0, largest);
     }

@@ -101,10 +101,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
         }
         url.requireOptions(known);
         Optional<String> password = url.password().filter(given -> !given.isEmpty());
-        if (url.user().isPresent() && password.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "a " + url.scheme() + " URL that names a user must give a password: " + url);
-        }
+        options.requirePasswordOf(url.user(), password, "a user must give a password");
         Config config = new Config().setNettyThreads(NETTY_THREADS);
         SingleServerConfig server = config.useSingleServer()
                 .setAddress((hasTls(url) ? "rediss" : "redis") + "://" + host)
