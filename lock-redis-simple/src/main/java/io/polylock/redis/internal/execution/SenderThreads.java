@@ -9,8 +9,10 @@ import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Runs the senders of one queue, so that a request does not wait for the start of a thread. The JVM starts one thread at a time, which
@@ -29,15 +31,14 @@ final class SenderThreads implements Executor, AutoCloseable {
 
     private final BackendThreads threads;
 
-    @GuardedBy("this")
-    private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private final AtomicBoolean hasFirst = new AtomicBoolean();
+
+    /** Senders are added inside the monitor, so that no thread becomes idle beside a waiting one. */
+    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
     /** Each idle thread waits for one of these futures. */
     @GuardedBy("this")
     private final Queue<CompletableFuture<Runnable>> idle = new ArrayDeque<>();
-
-    @GuardedBy("this")
-    private boolean hasFirst;
 
     @GuardedBy("this")
     private boolean closed;
@@ -46,22 +47,27 @@ final class SenderThreads implements Executor, AutoCloseable {
         this.threads = threads;
     }
 
+    /** Starts threads outside the monitor, so that other callers do not wait for that. */
     @Override
-    public synchronized void execute(Runnable sender) {
-        if (closed) {
-            throw new RejectedExecutionException("the connections are closed");
+    public void execute(Runnable sender) {
+        synchronized (this) {
+            if (closed) {
+                throw new RejectedExecutionException("the connections are closed");
+            }
+            if (!idle.isEmpty()) {
+                idle.remove().complete(sender);
+                return;
+            }
+            waiting.add(sender);
         }
-        if (!idle.isEmpty()) {
-            idle.remove().complete(sender);
-            return;
-        }
-        if (hasFirst) {
+        if (hasFirst.getAndSet(true)) {
             threads.after(Duration.ZERO, this::startFurther);
-        } else {
-            threads.pool(JOB).execute(this::serveAsFirst);
-            hasFirst = true;
+        } else if (!threads.tryExecute(JOB, this::serveAsFirst)) {
+            hasFirst.set(false);
+            if (waiting.remove(sender)) {
+                throw new RejectedExecutionException("the backend is closed, or the JVM cannot start a thread");
+            }
         }
-        waiting.add(sender);
     }
 
     /** Accepts no more senders. Those that were accepted still run. */
@@ -75,21 +81,16 @@ final class SenderThreads implements Executor, AutoCloseable {
 
     /** If no thread starts, the first one runs the sender when it is free. */
     private void startFurther() {
-        synchronized (this) {
-            if (waiting.isEmpty()) {
-                return;
-            }
+        if (!waiting.isEmpty()) {
+            threads.tryExecute(JOB, () -> serve(KEEP_FURTHER_ALIVE));
         }
-        threads.tryExecute(JOB, () -> serve(KEEP_FURTHER_ALIVE));
     }
 
     private void serveAsFirst() {
         try {
             serve(KEEP_ALIVE);
         } finally {
-            synchronized (this) {
-                hasFirst = false;
-            }
+            hasFirst.set(false);
         }
     }
 
@@ -104,8 +105,9 @@ final class SenderThreads implements Executor, AutoCloseable {
     private Optional<Runnable> next(Duration keepAlive) {
         CompletableFuture<Runnable> sender = new CompletableFuture<>();
         synchronized (this) {
-            if (closed || !waiting.isEmpty()) {
-                return Optional.ofNullable(waiting.poll());
+            Optional<Runnable> first = Optional.ofNullable(waiting.poll());
+            if (closed || first.isPresent()) {
+                return first;
             }
             idle.add(sender);
         }

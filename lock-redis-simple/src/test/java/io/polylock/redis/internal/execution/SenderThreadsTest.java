@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,7 @@ class SenderThreadsTest {
     private final AtomicInteger started = new AtomicInteger();
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicInteger alarms = new AtomicInteger();
+    private final AtomicReference<Runnable> duringNextStart = new AtomicReference<>(() -> {});
     private final BackendThreads threads = new BackendThreads("test", new CountingClock());
     private final SenderThreads senders = new SenderThreads(threads);
 
@@ -76,6 +78,18 @@ class SenderThreadsTest {
         second.get(20, SECONDS);
         clock.advance(Duration.ZERO);
         assertThat(started).hasValue(1);
+    }
+
+    @Test
+    void aCallerDoesNotWaitWhileAnotherStartsTheFirstThread() {
+        AtomicInteger sent = new AtomicInteger();
+        duringNextStart.set(() -> assertThat(CompletableFuture.runAsync(() -> senders.execute(sent::incrementAndGet)))
+                .succeedsWithin(20, SECONDS));
+
+        senders.execute(sent::incrementAndGet);
+        clock.advance(Duration.ZERO);
+
+        assertThat(sent).hasValue(2);
     }
 
     @Test
@@ -191,6 +205,7 @@ class SenderThreadsTest {
                 if (hasNoThreads.get()) {
                     throw new OutOfMemoryError("unable to create native thread");
                 }
+                duringNextStart.getAndSet(() -> {}).run();
                 started.incrementAndGet();
                 running.incrementAndGet();
                 lane.execute(() -> {
