@@ -23,26 +23,13 @@ import java.util.Optional;
  * Shows and revokes locks. {@link #list} reads one master after the other, and finds a lock by the key of its fencing token,
  * because the record of a lock that only an {@code RLock} took cannot be told from other hashes. Thread-safe.
  */
-final class RedissonInspection implements Inspection {
-
-    private final RedissonInternals internals;
-    private final ScriptCalls calls;
-    private final ReplyParser parser;
-    private final ScriptExecutor executor;
-    private final RedissonReleaseSignals signals;
-
-    RedissonInspection(
-            RedissonInternals internals,
-            ScriptCalls calls,
-            ReplyParser parser,
-            ScriptExecutor executor,
-            RedissonReleaseSignals signals) {
-        this.internals = internals;
-        this.calls = calls;
-        this.parser = parser;
-        this.executor = executor;
-        this.signals = signals;
-    }
+record RedissonInspection(
+        RedissonInternals internals,
+        ScriptCalls calls,
+        ReplyParser parser,
+        ScriptExecutor executor,
+        RedissonReleaseSignals signals)
+        implements Inspection {
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {

@@ -12,13 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Sends the requests of a quorum to one Redis server, without a waiting thread. Thread-safe. */
-public final class RedisAsyncQuorumMember implements AsyncQuorumMember {
-
-    private final RedisAsyncRequests requests;
-
-    public RedisAsyncQuorumMember(RedisAsyncRequests requests) {
-        this.requests = requests;
-    }
+public record RedisAsyncQuorumMember(RedisAsyncRequests requests) implements AsyncQuorumMember {
 
     @Override
     public LockBackend backend() {

@@ -16,13 +16,7 @@ import java.util.function.Function;
 
 /** Sends requests as {@link RedisAsyncRequests} does, and lets the caller wait for their answers later. Thread-safe. */
 @SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
-public final class RedisSplitPhase implements SplitPhase {
-
-    private final RedisAsyncRequests requests;
-
-    public RedisSplitPhase(RedisAsyncRequests requests) {
-        this.requests = requests;
-    }
+public record RedisSplitPhase(RedisAsyncRequests requests) implements SplitPhase {
 
     @Override
     public Pending<Acquisition> tryAcquire(LockRequest request) {
