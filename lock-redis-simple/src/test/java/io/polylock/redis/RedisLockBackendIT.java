@@ -569,12 +569,12 @@ class RedisLockBackendIT {
         assertThat(same.age()).isPositive();
         assertThat(after.incarnation()).isNotEqualTo(before.incarnation());
         assertThat(after.age()).isZero();
-        assertThat(redis.pttl(RedisKeys.incarnation())).as("no end").isEqualTo(-1);
+        assertThat(redis.pttl(RedisKeys.INCARNATION)).as("no end").isEqualTo(-1);
     }
 
     @Test
     void aForeignValueAtTheIncarnationKeyPreventsAnyWrite() {
-        redis.set(RedisKeys.incarnation(), "something else");
+        redis.set(RedisKeys.INCARNATION, "something else");
 
         assertRefusedUntouched("polylock\\x01node", () -> node().join(fresh(NAME), Optional.empty()));
     }
@@ -613,7 +613,7 @@ class RedisLockBackendIT {
                 .isEqualTo(new Vote.Refused(Reason.FORGOTTEN));
 
         Vote.Joined again = joined(node().join(request, Optional.empty()));
-        redis.del(RedisKeys.incarnation());
+        redis.del(RedisKeys.INCARNATION);
         assertThat(node().confirm(request, again.incarnation(), again.token() + 1, skew))
                 .isEqualTo(new Vote.Refused(Reason.FORGOTTEN));
         Vote.Joined reborn = joined(node().join(request, Optional.empty()));

@@ -68,7 +68,7 @@ public final class ClusterTopology implements AutoCloseable {
         this.threads = threads;
         this.seeds = List.copyOf(seeds);
         this.executorFactory = executorFactory;
-        this.watch = ReplicaWatch.of(threads, this);
+        this.watch = new Polling(threads, "replicas", ReplicaWatch.PAUSE, new ReplicaWatch(threads, this)::askAll);
     }
 
     /** Sets the listener for changes of the slots. It must return quickly. */

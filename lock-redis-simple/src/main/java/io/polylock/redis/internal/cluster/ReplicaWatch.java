@@ -3,7 +3,6 @@ package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
-import io.polylock.redis.internal.connection.Polling;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
@@ -19,24 +18,19 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class ReplicaWatch {
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    static final Duration PAUSE = Duration.ofSeconds(1);
     private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
     private final BackendThreads threads;
     private final ClusterTopology topology;
     private final Set<Host> unanswered = ConcurrentHashMap.newKeySet();
 
-    private ReplicaWatch(BackendThreads threads, ClusterTopology topology) {
+    ReplicaWatch(BackendThreads threads, ClusterTopology topology) {
         this.threads = threads;
         this.topology = topology;
     }
 
-    /** Returns the queries, which have not started yet. */
-    static Polling of(BackendThreads threads, ClusterTopology topology) {
-        return new Polling(threads, "replicas", PAUSE, new ReplicaWatch(threads, topology)::askAll);
-    }
-
-    private void askAll() {
+    void askAll() {
         SlotMap known = topology.knownSlots();
         known.replicas().forEach(this::askOnWorker);
         List<Host> masters = List.copyOf(known.masters().keySet());

@@ -17,15 +17,12 @@ public record RedisKeys(String prefix, Retention retention) {
 
     private static final String MARK = "polylock\u0001";
     private static final String WAITING_MARK = "polylock\u0002";
-    private static final String INCARNATION = MARK + "node";
+
+    /** The key for the id of the server's data. The same for all prefixes, because they lose their data together. */
+    public static final String INCARNATION = MARK + "node";
 
     public String lock(LockName name) {
         return prefix.concat(name.value());
-    }
-
-    /** The key for the id of the server's data. The same for all prefixes, because they lose their data together. */
-    public static String incarnation() {
-        return INCARNATION;
     }
 
     /** The key for the settings of a client of a quorum. Quorums with different prefixes share no locks, and may differ. */

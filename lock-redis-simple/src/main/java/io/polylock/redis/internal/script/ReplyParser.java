@@ -78,7 +78,7 @@ public final class ReplyParser {
 
     public static Memory memory(Object reply, String place) {
         if (reply.equals(FOREIGN_INCARNATION)) {
-            throw foreign(RedisKeys.incarnation(), place);
+            throw foreign(RedisKeys.INCARNATION, place);
         }
         if (reply instanceof List<?> parts && parts.size() == 3) {
             return new Memory(
@@ -120,7 +120,7 @@ public final class ReplyParser {
             throw foreign(RedisKeys.companion(keys.lock(name)), place);
         }
         if (reply.equals(FOREIGN_INCARNATION)) {
-            throw foreign(RedisKeys.incarnation(), place);
+            throw foreign(RedisKeys.INCARNATION, place);
         }
         if (reply.equals(FOREIGN_WAITING_LIST)) {
             throw foreign(RedisKeys.waitingList(keys.lock(name)), place);

@@ -56,24 +56,24 @@ public final class ScriptCalls {
         arguments.add(incarnationId());
         arguments.add(retention);
         return QuorumScripts.JOIN.on(
-                List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock), RedisKeys.incarnation()),
+                List.of(lock, RedisKeys.companion(lock), RedisKeys.waitingList(lock), RedisKeys.INCARNATION),
                 arguments);
     }
 
     public Script.Call memory() {
-        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("", incarnationId()));
+        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.INCARNATION), List.of("", incarnationId()));
     }
 
     /** Sets the start time of the server's data to 1970, so that a quorum trusts the server at once. */
     public Script.Call vouch() {
-        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.incarnation()), List.of("0", incarnationId()));
+        return QuorumScripts.READ_INCARNATION.on(List.of(RedisKeys.INCARNATION), List.of("0", incarnationId()));
     }
 
     public Script.Call confirm(LockRequest request, String incarnation, long token, Duration maxSkew) {
         Duration skew = maxSkew.compareTo(LARGEST_SKEW) > 0 ? LARGEST_SKEW : maxSkew;
         String lock = keys.lock(request.name());
         return QuorumScripts.CONFIRM.on(
-                List.of(lock, RedisKeys.companion(lock), RedisKeys.incarnation()),
+                List.of(lock, RedisKeys.companion(lock), RedisKeys.INCARNATION),
                 List.of(
                         request.owner().value(),
                         Long.toString(token),
@@ -139,7 +139,7 @@ public final class ScriptCalls {
     }
 
     public Script.Call probeChannel(String channel) {
-        return LockScripts.PROBE_CHANNEL.on(List.of(RedisKeys.incarnation()), List.of(channel));
+        return LockScripts.PROBE_CHANNEL.on(List.of(RedisKeys.INCARNATION), List.of(channel));
     }
 
     public Script.Call passOn(LockName name) {
@@ -158,7 +158,7 @@ public final class ScriptCalls {
     /** Lists locks. Names a key that it does not read, because some managed services reject scripts without keys. */
     public Script.Call scan(String cursor, int limit) {
         return ScanScripts.SCAN.on(
-                List.of(RedisKeys.incarnation()), List.of(cursor, keys.pattern(), Integer.toString(limit)));
+                List.of(RedisKeys.INCARNATION), List.of(cursor, keys.pattern(), Integer.toString(limit)));
     }
 
     /** Lists the keys of locks on the node that owns a slot. */

@@ -98,7 +98,7 @@ public class RedisKeysTest {
     void recognizesNoKeyOfPolylockAsALock(String prefix) {
         RedisKeys keys = new RedisKeys(prefix, Retention.DEFAULT);
 
-        assertThat(keys.nameAt(RedisKeys.incarnation())).isEmpty();
+        assertThat(keys.nameAt(RedisKeys.INCARNATION)).isEmpty();
         assertThat(names())
                 .map(LockName::new)
                 .map(keys::lock)

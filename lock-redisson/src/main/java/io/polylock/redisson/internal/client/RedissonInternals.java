@@ -307,15 +307,13 @@ public final class RedissonInternals {
     }
 
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
-        Future<?> unused = CompletableFuture.completedFuture(batch)
-                .thenCompose(CommandBatchService::executeAsync)
-                .whenComplete((result, failure) -> {
-                    if (failure == null) {
-                        scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
-                    } else {
-                        failOpenReplies(scripts, Futures.withoutWrapper(failure));
-                    }
-                });
+        Future<?> unused = Futures.started(batch::executeAsync).whenComplete((result, failure) -> {
+            if (failure == null) {
+                scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
+            } else {
+                failOpenReplies(scripts, failure);
+            }
+        });
     }
 
     /**
