@@ -50,14 +50,14 @@ public final class DirectConnectionPool implements ConnectionPool {
         }
     }
 
-    private record Idle(DirectConnection connection, Deadline since) {
+    private record Idle(DirectConnection connection, Deadline longIdleAt, Deadline tooOldAt) {
 
         boolean isTooOld() {
-            return since.plus(LONGEST_IDLE).hasPassed();
+            return tooOldAt.hasPassed();
         }
 
         boolean isLongIdle() {
-            return since.plus(LONG_IDLE).hasPassed();
+            return longIdleAt.hasPassed();
         }
 
         /** An idle connection is readable only if the server or a proxy has closed it. Finding that out takes 1 ms and no request. */
@@ -102,7 +102,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public void release(RedisConnection connection) {
-        keep(new Idle((DirectConnection) connection, Deadline.in(Duration.ZERO)));
+        keep(new Idle((DirectConnection) connection, Deadline.in(LONG_IDLE), Deadline.in(LONGEST_IDLE)));
         Idle oldest = idle.peekLast();
         if (oldest != null && oldest.isTooOld() && idle.remove(oldest)) {
             oldest.connection.abort();

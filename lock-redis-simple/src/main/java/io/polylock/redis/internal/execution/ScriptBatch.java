@@ -71,8 +71,9 @@ final class ScriptBatch {
      */
     void run(List<BatchedRequest<Script.Call, Object>> requests, Deadline deadline) {
         connection.setDeadline(deadline);
-        for (List<BatchedRequest<Script.Call, Object>> sent = send(requests); !sent.isEmpty(); ) {
-            sent = sendAgain(readReplies(sent));
+        List<BatchedRequest<Script.Call, Object>> notCached = readReplies(send(requests));
+        while (!notCached.isEmpty()) {
+            notCached = readReplies(sendAgain(notCached));
         }
         awaitReplicas(deadline);
         if (serverError.isPresent()) {
@@ -82,7 +83,7 @@ final class ScriptBatch {
 
     /** Puts the scripts into the buffer of the connection, except those whose deadline has passed. */
     private List<BatchedRequest<Script.Call, Object>> send(List<BatchedRequest<Script.Call, Object>> requests) {
-        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>();
+        List<BatchedRequest<Script.Call, Object>> sent = new ArrayList<>(requests.size());
         for (BatchedRequest<Script.Call, Object> request : requests) {
             if (request.claim()) {
                 Script.Call call = request.content();
