@@ -57,9 +57,13 @@ final class DemoPicture {
               <use href="#kill" x="127"/><text x="142" y="4">SIGKILL</text>
               <rect class="pause" x="214" y="-10" width="24" height="20"/><text x="245" y="4">SIGSTOP</text>
               <use href="#refused" x="330"/><text x="346" y="4">write with an old token</text>
-              <rect class="overlap" x="512" y="-7" width="24" height="14"/><text x="543" y="4">overlap (two holders)</text>
-            </g>
+            %s</g>
             </svg>\
+            """;
+
+    private static final String LEGEND_OF_OVERLAPS =
+            """
+              <rect class="overlap" x="512" y="-7" width="24" height="14"/><text x="543" y="4">overlap (two holders)</text>
             """;
 
     private final DemoHistory history;
@@ -95,15 +99,17 @@ final class DemoPicture {
         drawAxis();
         history.summaries().keySet().forEach(this::drawRow);
         drawFaults();
-        add(LEGEND, height - 22);
+        add(LEGEND, height - 22, isExclusive() ? "" : LEGEND_OF_OVERLAPS);
         return svg.toString();
     }
 
+    private boolean isExclusive() {
+        return holds.stream().allMatch(hold -> history.overlapping(hold).isEmpty());
+    }
+
     private String title() {
-        boolean exclusive =
-                holds.stream().allMatch(hold -> history.overlapping(hold).isEmpty());
         return history.summaries().size() + " worker processes compete for one lock: "
-                + (exclusive ? "no two leases overlap" : "leases overlap");
+                + (isExclusive() ? "no two leases overlap" : "leases overlap");
     }
 
     /** Connects the rows of two holds while they overlap. */

@@ -36,6 +36,7 @@ class DemoPictureTest {
                         "<use href=\"#refused\" x=\"385.0\" y=\"122\"/>");
         assertThat(svg)
                 .contains("<title>3 worker processes compete for one lock: no two leases overlap</title>")
+                .doesNotContain("overlap (two holders)")
                 .contains(">token 32<", ">token 33<", ">token 34<", ">killed<", ">paused<", ">write refused<")
                 .contains("<text x=\"690.0\" y=\"221\" text-anchor=\"middle\">6 s</text>")
                 .doesNotContain("token 35", ">7 s<");
@@ -55,6 +56,7 @@ class DemoPictureTest {
         assertThat(DemoPicture.of(history))
                 .contains(
                         "lock: leases overlap</title>",
+                        "overlap (two holders)",
                         "<rect class=\"band\" x=\"240.0\" y=\"63\" width=\"50.0\" height=\"66\"/>",
                         "<rect class=\"overlap\" x=\"240.0\" y=\"63\" width=\"50.0\" height=\"14\"/>",
                         "<rect class=\"overlap\" x=\"240.0\" y=\"115\" width=\"50.0\" height=\"14\"/>");
