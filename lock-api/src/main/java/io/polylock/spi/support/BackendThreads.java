@@ -93,6 +93,9 @@ public final class BackendThreads implements AutoCloseable {
      * @return empty if the task will not run
      */
     public Optional<Scheduled> after(Duration delay, Runnable task) {
+        if (isClosed()) {
+            return Optional.empty();
+        }
         return schedule(delay, () -> {
             if (!isClosed()) {
                 task.run();
@@ -112,7 +115,8 @@ public final class BackendThreads implements AutoCloseable {
     }
 
     /**
-     * Schedules the timeout of a request. It also runs after {@link #close}, and wakes no thread if it is cancelled in time.
+     * Schedules the timeout of a request. It wakes no thread if it is cancelled in time. After {@link #close} it still runs, and a
+     * task that has not ended can still schedule one.
      *
      * @param timeout must not block
      * @return empty if it will not run
@@ -175,7 +179,7 @@ public final class BackendThreads implements AutoCloseable {
     }
 
     private void execute(String job, Supplier<Executor> newPool, Runnable task) {
-        if (!enter()) {
+        if (isClosed() || !enter()) {
             throw new RejectedExecutionException("the backend is closed");
         }
         try {
@@ -188,14 +192,14 @@ public final class BackendThreads implements AutoCloseable {
 
     private Optional<Scheduled> schedule(Duration delay, Runnable task) {
         try {
-            return isClosed() ? Optional.empty() : Optional.of(timer.after(delay, task));
+            return Optional.of(timer.after(delay, task));
         } catch (OutOfMemoryError noThread) {
             return Optional.empty();
         }
     }
 
     private boolean enter() {
-        return !isClosed() && users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
     private void runAndLeave(Runnable task) {

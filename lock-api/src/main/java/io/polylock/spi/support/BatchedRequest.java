@@ -126,7 +126,8 @@ public final class BatchedRequest<C, R> {
 
     /** Returns the reply without waiting. A timer ends the request at its deadline, because no thread does. */
     CompletableFuture<R> replyLater() {
-        Optional<LockClock.Scheduled> timeout = pool.threads.atDeadline(deadline, this::timeOut);
+        Optional<LockClock.Scheduled> timeout =
+                pool.threads.isClosed() ? Optional.empty() : pool.threads.atDeadline(deadline, this::timeOut);
         if (timeout.isEmpty()) {
             withdraw(pool.noThread(new RejectedExecutionException("the timer is closed or has no thread")));
         }

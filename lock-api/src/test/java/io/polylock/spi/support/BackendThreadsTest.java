@@ -39,6 +39,19 @@ class BackendThreadsTest {
     }
 
     @Test
+    void aTaskThatOutlastsTheCloseStillGetsItsTimeout() {
+        threads.tryExecute("job", () -> {
+            threads.await(new CompletableFuture<>(), SECOND);
+            threads.atDeadline(threads.deadlineIn(SECOND), () -> ran.add("timeout"));
+        });
+
+        threads.close();
+        clock.advance(SECOND.multipliedBy(2));
+
+        assertThat(ran).containsExactly("timeout");
+    }
+
+    @Test
     void afterTheCloseOnlyACleanupStarts() throws Exception {
         CompletableFuture<String> cleanup = new CompletableFuture<>();
 
