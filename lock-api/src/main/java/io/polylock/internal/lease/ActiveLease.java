@@ -2,7 +2,6 @@
 package io.polylock.internal.lease;
 
 import io.polylock.Lease;
-import io.polylock.LockEvent.WokenBy;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.LockOptions;
@@ -59,10 +58,7 @@ public final class ActiveLease {
     private final EngineContext context;
     private final boolean exclusive;
     private volatile LockRequest request;
-
-    /** Listeners learn of the lease only when a call gets it. */
-    private volatile EventPublisher eventPublisher = EventPublisher.NONE;
-
+    private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
     private volatile boolean extensionSent;
     private volatile Optional<Thread> holdingThread = Optional.empty();
@@ -79,6 +75,7 @@ public final class ActiveLease {
         this.requestPermit = new RequestPermit(context.clock());
         this.context = context;
         this.exclusive = options.isExclusive();
+        this.eventPublisher = context.eventPublisher();
     }
 
     /** Remembers the object that the application holds, without keeping it reachable. */
@@ -102,14 +99,18 @@ public final class ActiveLease {
         return state.phase() == Phase.ENDED;
     }
 
+    /** Identifies the lease in events. */
+    public long id() {
+        return id;
+    }
+
     public Slot slot() {
         return slot;
     }
 
-    /** Publishes the event about the grant, and all later ones. */
-    public void announce(long waitedNanos, WokenBy wokenBy) {
-        eventPublisher = context.eventPublisher();
-        eventPublisher.acquired(slot.lockName(), waitedNanos, wokenBy, fencingToken, id);
+    /** Publishes no events, because no call gets this lease. */
+    public void hideFromListeners() {
+        eventPublisher = EventPublisher.NONE;
     }
 
     /** The request that was granted, with the longest TTL that the store may have got since. An undo lasts for that TTL. */

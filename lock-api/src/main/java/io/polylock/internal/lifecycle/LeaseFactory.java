@@ -59,12 +59,22 @@ public record LeaseFactory(
         }
         waitQueues.leaseStarted(lease);
         LeaseHandle handle = LeaseHandle.of(lease);
+        OptionalLong callStart = OptionalLong.empty();
         try {
             // For a permit, this selects the call and starts the next wait for the slot.
-            OptionalLong callStart = attemptContext.recipient().claim();
+            callStart = attemptContext.recipient().claim();
             // Published before the timers start, so that listeners do not get the event about a loss first.
             if (callStart.isPresent()) {
-                lease.announce(context.nanoTime() - callStart.getAsLong(), attemptContext.wokenBy());
+                long waitedNanos = context.nanoTime() - callStart.getAsLong();
+                context.eventPublisher()
+                        .acquired(
+                                slot.lockName(),
+                                waitedNanos,
+                                attemptContext.wokenBy(),
+                                grant.fencingToken(),
+                                lease.id());
+            } else {
+                lease.hideFromListeners();
             }
             lease.scheduleExpiry();
             if (options.renewal() == LockOptions.Renewal.AUTOMATIC) {
@@ -72,6 +82,9 @@ public record LeaseFactory(
             }
             return new AttemptResult.Acquired(handle);
         } catch (RuntimeException | Error noTimer) {
+            if (callStart.isEmpty()) {
+                lease.hideFromListeners();
+            }
             handle.releaseUnused(); // on this thread, because no other may be available
             throw noTimer;
         }
