@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import io.polylock.internal.support.AsyncSplitPhase;
 import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
@@ -16,7 +17,6 @@ import io.polylock.redis.internal.feature.RedisAsyncRequests;
 import io.polylock.redis.internal.feature.RedisInspection;
 import io.polylock.redis.internal.feature.RedisOperations;
 import io.polylock.redis.internal.feature.RedisQuorumMember;
-import io.polylock.redis.internal.feature.RedisSplitPhase;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.signal.JedisSubscriberTransport;
 import io.polylock.redis.internal.signal.PooledSubscriberTransport;
@@ -156,7 +156,8 @@ record RedisBackendBuilder(
             features.add(requests);
             features.add(operations.batchRenewal(async, closable, () -> deployment == DeploymentMode.CLUSTER));
             if (deployment == DeploymentMode.SINGLE_SERVER) {
-                features.addAll(List.of(new RedisAsyncQuorumMember(requests), new RedisSplitPhase(requests)));
+                RedisAsyncQuorumMember member = new RedisAsyncQuorumMember(requests);
+                features.addAll(List.of(member, new AsyncSplitPhase(requests, member, requests::handOver)));
             }
         } else {
             features.add(new GuardedResending());

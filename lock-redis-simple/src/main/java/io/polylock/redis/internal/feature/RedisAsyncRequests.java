@@ -8,6 +8,7 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,14 +29,15 @@ public record RedisAsyncRequests(
         return submit(all -> all.release(request));
     }
 
-    /** Sends any operation. Every failure is reported by the stage. */
-    <T> CompletableFuture<T> submit(Function<RedisOperations, RedisOperation<T>> operation) {
-        return Futures.started(() -> send(operation));
+    public CompletionStage<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
+        return submit(all -> all.handOver(giver, heir));
     }
 
-    /** Sends any operation. Throws if the backend is closed, or an argument is invalid. */
-    <T> CompletableFuture<T> send(Function<RedisOperations, RedisOperation<T>> operation) {
-        closable.requireOpen();
-        return operation.apply(operations).submit(executor);
+    /** Sends any operation. Every failure is reported by the stage. */
+    <T> CompletableFuture<T> submit(Function<RedisOperations, RedisOperation<T>> operation) {
+        return Futures.started(() -> {
+            closable.requireOpen();
+            return operation.apply(operations).submit(executor);
+        });
     }
 }
