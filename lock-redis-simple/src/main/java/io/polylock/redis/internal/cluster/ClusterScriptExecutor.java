@@ -19,14 +19,10 @@ import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
@@ -78,16 +74,15 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         return new Redirector(call, queue, deadline).submit();
     }
 
-    /** Sends a batch to each master at the same time, so that a master that does not answer does not delay the other ones. */
+    /** Submits all scripts before it waits. The queue of each master forms the batches, so that a silent master delays no other. */
     @Override
     public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-        ScriptResult[] results = new ScriptResult[calls.size()];
-        runBatches(calls, IntStream.range(0, results.length), results, deadline);
-        // if one slot has moved, many have: a second batch for all of them, then single requests for the rest
-        runBatches(calls, misdirected(results), results, deadline);
-        misdirected(results)
-                .forEach(i -> results[i] = ScriptResult.of(() -> run(calls.get(i), QueueKind.HOLDER, deadline)));
-        return List.of(results);
+        List<CompletableFuture<Object>> replies = calls.stream()
+                .map(call -> submit(call, QueueKind.HOLDER, deadline))
+                .toList();
+        return replies.stream()
+                .map(reply -> ScriptResult.of(() -> Futures.resultOf(reply)))
+                .toList();
     }
 
     /** Returns the feature that names the last known master of a lock. */
@@ -118,37 +113,6 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         }
     }
 
-    /** Runs the scripts at some positions, and stores their results there. */
-    private void runBatches(List<Script.Call> calls, IntStream selected, ScriptResult[] results, Deadline deadline) {
-        Map<Host, List<Integer>> byMaster = new HashMap<>();
-        for (int i : selected.toArray()) {
-            try {
-                byMaster.computeIfAbsent(topology.master(slot(calls.get(i)), deadline), node -> new ArrayList<>())
-                        .add(i);
-            } catch (LockBackendException e) {
-                results[i] = new ScriptResult.Failed(e);
-            }
-        }
-        List<CompletableFuture<Void>> batches = new ArrayList<>();
-        byMaster.forEach((node, positions) -> batches.add(runOnWorker(() -> {
-            List<Script.Call> batch = positions.stream().map(calls::get).toList();
-            List<ScriptResult> replies = topology.node(node).runAll(batch, deadline);
-            for (int i = 0; i < replies.size(); i++) {
-                results[positions.get(i)] = replies.get(i);
-                if (replies.get(i) instanceof ScriptResult.Failed failed) {
-                    updateTopology(node, slot(batch.get(i)), failed.failure());
-                }
-            }
-        })));
-        batches.forEach(CompletableFuture::join);
-    }
-
-    /** The positions of scripts that did not run, and may run on another node or a moment later. */
-    private static IntStream misdirected(ScriptResult[] results) {
-        return IntStream.range(0, results.length)
-                .filter(i -> results[i] instanceof ScriptResult.Failed failed && isRepeatable(failed.failure()));
-    }
-
     private static boolean isRepeatable(LockBackendException failure) {
         return failure.getCause() instanceof JedisRedirectionException
                 || RedisErrors.isSlotMoving(failure)
@@ -173,18 +137,6 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         }
     }
 
-    private static int slot(Script.Call call) {
-        return Slots.of(call.keys().get(0));
-    }
-
-    private CompletableFuture<Void> runOnWorker(Runnable work) {
-        return CompletableFuture.runAsync(work, task -> {
-            if (!threads.tryExecute("cluster", task)) {
-                task.run();
-            }
-        });
-    }
-
     /** Sends one script, and follows redirections until a node has run it. For one thread at a time. */
     private final class Redirector {
 
@@ -198,7 +150,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         private Duration pause = FIRST_PAUSE;
 
         Redirector(Script.Call call, QueueKind queue, Deadline deadline) {
-            this.slot = slot(call);
+            this.slot = Slots.of(call.keys().get(0));
             this.queue = queue;
             this.deadline = deadline;
             this.call = call;

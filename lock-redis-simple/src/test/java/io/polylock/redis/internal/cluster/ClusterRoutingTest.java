@@ -181,7 +181,7 @@ class ClusterRoutingTest {
     }
 
     @Test
-    void aBatchRepeatsRedirectedScriptsTogetherAndNoneWithAnUnknownOutcome() {
+    void aBatchRepeatsRedirectedScriptsAndNoneWithAnUnknownOutcome() {
         cluster.fail(A, 1, noAnswer());
         cluster.fail(A, 2, moved(B));
 
@@ -190,8 +190,7 @@ class ClusterRoutingTest {
 
         assertThat(results.get(0)).isInstanceOf(ScriptResult.Failed.class);
         assertThat(results.subList(1, 3)).containsOnly(new ScriptResult.Reply(B));
-        assertThat(cluster.nodesOfAttempts()).containsExactly(A, A, A, B, B);
-        assertThat(cluster.batches).hasValue(2);
+        assertThat(cluster.nodesOfAttempts()).containsExactly(A, A, B, B);
     }
 
     private Object run(Caller caller) {

@@ -32,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
@@ -58,7 +57,6 @@ final class ScriptedCluster implements AutoCloseable {
     final VirtualClock clock = new VirtualClock();
     final BackendThreads threads = new BackendThreads("test", clock);
     final List<Attempt> attempts = new CopyOnWriteArrayList<>();
-    final AtomicInteger batches = new AtomicInteger();
 
     /** The nodes that were asked for the slots. */
     final List<Host> queries = new CopyOnWriteArrayList<>();
@@ -190,7 +188,7 @@ final class ScriptedCluster implements AutoCloseable {
 
         @Override
         public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-            batches.incrementAndGet();
+
             return calls.stream()
                     .map(call -> ScriptResult.of(() -> run(call, QueueKind.HOLDER, deadline)))
                     .toList();
