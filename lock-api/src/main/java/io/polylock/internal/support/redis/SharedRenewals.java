@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Lets exclusive leases with the same TTL share a script, which renews all of them or none. If it does not confirm them, each lease gets
@@ -28,13 +29,13 @@ import java.util.function.Function;
  * leases. Thread-safe.
  *
  * @param isCluster a cluster gets a script for each lease, because few leases have the same slot
- * @param scripts runs one script for each list of leases, and returns one result for each script
+ * @param scripts runs one script for each list of leases, and returns one result for each script, which gives its reply or throws its failure
  * @param ownership translates the reply of such a script
  * @param probe runs {@link #PROBE} on the locks of the requests, and returns its reply
  */
 public record SharedRenewals(
         BooleanSupplier isCluster,
-        BiFunction<List<List<LockRequest>>, Deadline, List<ScriptResult>> scripts,
+        BiFunction<List<List<LockRequest>>, Deadline, List<Supplier<Object>>> scripts,
         Function<Object, Ownership> ownership,
         BiFunction<List<LockRequest>, Deadline, Object> probe)
         implements BatchRenewal {
@@ -93,9 +94,9 @@ public record SharedRenewals(
         return scripts.apply(leases, deadline).stream().map(this::translate).toList();
     }
 
-    private RenewResult translate(ScriptResult result) {
+    private RenewResult translate(Supplier<Object> result) {
         try {
-            return new RenewResult.Answered(ownership.apply(result.value()));
+            return new RenewResult.Answered(ownership.apply(result.get()));
         } catch (LockBackendException e) {
             return new RenewResult.Failed(e);
         }

@@ -4,7 +4,6 @@ package io.polylock.redis.internal.cluster;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.redis.MasterCursor;
 import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
 
 /**
@@ -98,11 +98,11 @@ public final class ClusterInspection implements Inspection {
                 .map(key -> keys.nameAt(ReplyValues.text(key)))
                 .flatMap(Optional::stream)
                 .toList();
-        List<ScriptResult> results =
+        List<Supplier<Object>> results =
                 cluster.runAll(names.stream().map(calls::inspect).toList(), deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
-            inspection.holder(names.get(i), results.get(i).value()).ifPresent(holders::add);
+            inspection.holder(names.get(i), results.get(i).get()).ifPresent(holders::add);
         }
         return holders;
     }

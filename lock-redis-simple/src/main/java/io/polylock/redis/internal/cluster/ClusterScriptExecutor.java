@@ -5,7 +5,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.redis.RequestFailures;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
@@ -23,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
@@ -74,14 +74,12 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         return new Redirector(call, queue, deadline).submit();
     }
 
-    /** Submits all scripts before it waits. The queue of each master forms the batches, so that a silent master delays no other. */
+    /** Each result waits for its reply. The queue of each master forms the batches, so that a silent master delays no other. */
     @Override
-    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-        List<CompletableFuture<Object>> replies = calls.stream()
+    public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
+        return calls.stream()
                 .map(call -> submit(call, QueueKind.HOLDER, deadline))
-                .toList();
-        return replies.stream()
-                .map(reply -> ScriptResult.of(() -> Futures.resultOf(reply)))
+                .<Supplier<Object>>map(reply -> () -> Futures.resultOf(reply))
                 .toList();
     }
 

@@ -4,7 +4,6 @@ package io.polylock.redis.internal.execution;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.redis.RequestFailures;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
@@ -19,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -93,9 +93,9 @@ public final class PooledScriptExecutor implements NodeExecutor {
     }
 
     @Override
-    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
+    public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
         return holderQueue.runNow(calls, deadline).stream()
-                .map(request -> ScriptResult.of(request::reply))
+                .<Supplier<Object>>map(request -> request::reply)
                 .toList();
     }
 

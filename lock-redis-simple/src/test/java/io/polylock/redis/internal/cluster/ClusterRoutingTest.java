@@ -16,13 +16,13 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redis.internal.cluster.ScriptedCluster.Attempt;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -185,11 +185,13 @@ class ClusterRoutingTest {
         cluster.fail(A, 1, noAnswer());
         cluster.fail(A, 2, moved(B));
 
-        List<ScriptResult> results = cluster.await(
+        List<Supplier<Object>> results = cluster.await(
                 () -> cluster.executor.runAll(List.of(CALL, CALL, CALL), cluster.threads.deadlineIn(LIMIT)));
 
-        assertThat(results.get(0)).isInstanceOf(ScriptResult.Failed.class);
-        assertThat(results.subList(1, 3)).containsOnly(new ScriptResult.Reply(B));
+        assertThat(failure(() -> cluster.await(results.get(0)::get)).outcome()).isEqualTo(Outcome.UNKNOWN);
+        assertThat(results.subList(1, 3))
+                .map(result -> cluster.await(result::get))
+                .containsOnly(B);
         assertThat(cluster.nodesOfAttempts()).containsExactly(A, A, B, B);
     }
 

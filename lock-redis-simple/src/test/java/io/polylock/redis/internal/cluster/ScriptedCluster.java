@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.memory.VirtualClock;
 import io.polylock.redis.internal.execution.NodeExecutor;
@@ -33,6 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.HostAndPort;
@@ -187,11 +187,8 @@ final class ScriptedCluster implements AutoCloseable {
         }
 
         @Override
-        public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
-
-            return calls.stream()
-                    .map(call -> ScriptResult.of(() -> run(call, QueueKind.HOLDER, deadline)))
-                    .toList();
+        public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
+            throw new AssertionError("the queue of a node forms the batches of a cluster");
         }
 
         @Override

@@ -3,7 +3,6 @@ package io.polylock.redisson.internal.execution;
 
 import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.redis.ScriptResult;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redisson.internal.client.ScriptRequest;
@@ -104,7 +103,7 @@ public final class ScriptQueues {
     }
 
     /** Sends a script for each list of leases in few round trips from the calling thread, past the queues. */
-    public List<ScriptResult> runNow(
+    public List<Supplier<Object>> runNow(
             List<List<LockRequest>> leases, Function<List<LockRequest>, ScriptCall> script, Deadline deadline) {
         executor.requireOpen();
         if (leases.isEmpty()) {
@@ -114,7 +113,7 @@ public final class ScriptQueues {
                 .<Supplier<ScriptCall>>map(some -> () -> script.apply(some))
                 .toList();
         return queue(Kind.HAND_OVER, leases.get(0).get(0)).runNow(calls, deadline).stream()
-                .map(request -> ScriptResult.of(request::reply))
+                .<Supplier<Object>>map(request -> request::reply)
                 .toList();
     }
 
