@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.redis.MasterCursor;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.execution.ScriptExecutor;
+import io.polylock.redisson.internal.execution.ScriptQueues;
 import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redisson.internal.script.ScriptCalls;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Shows and revokes locks. {@link #list} reads one master after the other, and finds a lock by the key of its fencing token,
@@ -28,6 +30,7 @@ record RedissonInspection(
         ScriptCalls calls,
         ReplyParser parser,
         ScriptExecutor executor,
+        ScriptQueues queues,
         RedissonReleaseSignals signals)
         implements Inspection {
 
@@ -82,11 +85,10 @@ record RedissonInspection(
         List<String> locks = companions.stream()
                 .flatMap(companion -> RedissonKeys.lockOf(String.valueOf(companion)).stream())
                 .toList();
-        List<Object> found =
-                executor.runBatched(locks.stream().map(ScriptCalls::inspect).toList(), deadline);
+        List<Supplier<Object>> found = queues.runNow(locks, ScriptCalls::inspect, deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < found.size(); i++) {
-            parser.holder(found.get(i), locks.get(i)).ifPresent(holders::add);
+            parser.holder(found.get(i).get(), locks.get(i)).ifPresent(holders::add);
         }
         return holders;
     }

@@ -101,7 +101,7 @@ public final class RedissonLockBackend implements LockBackend {
         features.add(ReadLeases.of(
                 this, request -> queues.run(Kind.ACQUIRE, request, () -> calls.holdBackReaders(request))));
         features.add(signals);
-        features.add(new RedissonInspection(internals, calls, parser, executor, signals));
+        features.add(new RedissonInspection(internals, calls, parser, executor, queues, signals));
         if (internals.isCluster()) {
             features.add((Sharding) lock -> executor.masterOf(() -> internals.key(lock)));
         }

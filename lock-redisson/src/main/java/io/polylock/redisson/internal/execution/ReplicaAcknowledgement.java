@@ -42,6 +42,10 @@ import java.util.function.Supplier;
  */
 public final class ReplicaAcknowledgement {
 
+    /** The digests of the scripts that wait for no replica. A release is still lost on a master that is being replaced. */
+    private static final Set<String> WITHOUT_REPLICA =
+            Set.of(LockScripts.RELEASE.digest(), ReadScripts.RELEASE.digest(), LockScripts.INSPECT.digest());
+
     private final RedissonInternals internals;
     private final ScriptExecutor executor;
     private final SentinelCheck sentinelCheck;
@@ -147,10 +151,8 @@ public final class ReplicaAcknowledgement {
         }
     }
 
-    /** A release does not wait for a replica, but is lost on a master that is being replaced. */
     private static boolean needsReplica(ScriptCall call) {
-        String digest = call.script().digest();
-        return !digest.equals(LockScripts.RELEASE.digest()) && !digest.equals(ReadScripts.RELEASE.digest());
+        return !WITHOUT_REPLICA.contains(call.script().digest());
     }
 
     /** Returns false if the replicas were not asked, and throws if none has acknowledged. */

@@ -16,8 +16,6 @@ import io.polylock.redisson.internal.client.SendGuard;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
@@ -43,8 +41,6 @@ import java.util.function.Supplier;
  * </ol>
  */
 public final class ScriptExecutor implements AutoCloseable {
-
-    private static final int LARGEST_BATCH = 500;
 
     /** Few, because a request that cannot be written although the network threads are free has a connection that is down. */
     private static final int MOST_REPEATS = 3;
@@ -83,29 +79,6 @@ public final class ScriptExecutor implements AutoCloseable {
     public Object run(ScriptCall call, Deadline deadline) {
         connect(deadline);
         return onReply(internals.sendDigest(new ScriptRequest(call, deadline))).finish();
-    }
-
-    /**
-     * Runs several scripts in few requests. If there are several masters, each script is a request of its own, because a batch goes to
-     * one master.
-     */
-    public List<Object> runBatched(List<ScriptCall> calls, Deadline deadline) {
-        connect(deadline);
-        List<ScriptRequest> requests =
-                calls.stream().map(call -> new ScriptRequest(call, deadline)).toList();
-        List<Sent> sent = new ArrayList<>(calls.size());
-        for (int from = 0; from < calls.size(); from += LARGEST_BATCH) {
-            List<ScriptRequest> part = requests.subList(from, Math.min(calls.size(), from + LARGEST_BATCH));
-            sent.addAll(
-                    internals.isOneServer()
-                            ? internals.sendDigests(
-                                    part, deadline.minus(RedissonInternals.TIMER_DELAY), Optional.empty())
-                            : part.stream().map(internals::sendDigest).toList());
-        }
-        // all repetitions are sent before the first of them is awaited
-        List<Progress> results =
-                sent.stream().map(each -> onReply(each).next().get()).toList();
-        return results.stream().map(Progress::finish).toList();
     }
 
     /**

@@ -102,17 +102,17 @@ public final class ScriptQueues {
         }
     }
 
-    /** Sends a script for each list of leases in few round trips from the calling thread, past the queues. */
-    public List<Supplier<Object>> runNow(
-            List<List<LockRequest>> leases, Function<List<LockRequest>, ScriptCall> script, Deadline deadline) {
+    /** Sends a script for each subject in few round trips from the calling thread, past the queues. */
+    public <T> List<Supplier<Object>> runNow(List<T> subjects, Function<T, ScriptCall> script, Deadline deadline) {
         executor.requireOpen();
-        if (leases.isEmpty()) {
+        if (subjects.isEmpty()) {
             return List.of();
         }
-        List<Supplier<ScriptCall>> calls = leases.stream()
-                .<Supplier<ScriptCall>>map(some -> () -> script.apply(some))
+        List<Supplier<ScriptCall>> calls = subjects.stream()
+                .<Supplier<ScriptCall>>map(subject -> () -> script.apply(subject))
                 .toList();
-        return queue(Kind.HAND_OVER, leases.get(0).get(0)).runNow(calls, deadline).stream()
+        Master master = master(() -> calls.get(0).get().lockKey());
+        return master.queue(Kind.HAND_OVER).runNow(calls, deadline).stream()
                 .<Supplier<Object>>map(request -> request::reply)
                 .toList();
     }
@@ -121,12 +121,10 @@ public final class ScriptQueues {
     public CompletableFuture<Object> submit(Kind kind, LockRequest request, Supplier<ScriptCall> call) {
         return Futures.started(() -> {
             executor.requireOpen();
-            return queue(kind, request).submit(call, Deadline.in(request.answerWithin()));
+            return master(() -> internals.key(request.name()))
+                    .queue(kind)
+                    .submit(call, Deadline.in(request.answerWithin()));
         });
-    }
-
-    private RequestQueue<Supplier<ScriptCall>, Object> queue(Kind kind, LockRequest request) {
-        return master(() -> internals.key(request.name())).queue(kind);
     }
 
     private Master master(Supplier<String> key) {

@@ -331,7 +331,7 @@ public final class LockScripts {
      * Returns {type, owner, TTL in ms, companion, entries}, or nothing if the key does not exist. The owner is empty if the object is
      * no lock. The entries are those of a group of readers, if the user may read them.
      */
-    static final LuaScript INSPECT = LuaScript.of(LOCK, COMPANION, FIND_HOLDER, "return found");
+    public static final LuaScript INSPECT = LuaScript.of(LOCK, COMPANION, FIND_HOLDER, "return found");
 
     /**
      * ARGV: 1 the command that publishes (empty for none), 2 the lock's channel, 3 retention in ms, 4 the beginning of the owner.
