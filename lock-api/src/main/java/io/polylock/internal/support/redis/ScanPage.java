@@ -20,19 +20,23 @@ public record ScanPage(List<?> found, Optional<String> next) {
      *
      * <p>ARGV: 1 cursor, 2 pattern, 3 number of keys wanted. Returns {next cursor, {key, ...}}.
      */
-    public static final String SCAN_KEYS =
-            """
+    public static final String SCAN_KEYS = script("found[#found + 1] = key");
+
+    /** The same scan with other Lua statements for each {@code key}. They add its entry to {@code found}. */
+    public static String script(String forEachKey) {
+        return """
             local cursor, found, steps = ARGV[1], {}, 0
             repeat
               local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
               cursor = page[1]
               for _, key in ipairs(page[2]) do
-                found[#found + 1] = key
-              end
+            %s  end
               steps = steps + 1
             until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
             return {cursor, found}
-            """;
+            """
+                .formatted(forEachKey.indent(4));
+    }
 
     public static ScanPage of(Object reply, String place) {
         if (!(reply instanceof List<?> page && page.size() == 2 && page.get(1) instanceof List<?> found)) {
