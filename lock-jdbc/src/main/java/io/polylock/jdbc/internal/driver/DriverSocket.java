@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import java.io.IOException;
+import io.polylock.internal.support.BestEffort;
 import java.net.Socket;
 import java.sql.Connection;
 import java.util.List;
@@ -35,14 +35,7 @@ public final class DriverSocket {
 
     /** Closes the socket if it is known, so that a thread that waits for an answer returns. The driver sends nothing. */
     public static void close(Connection connection) {
-        Optional<Socket> socket = of(connection);
-        try {
-            if (socket.isPresent()) {
-                socket.get().close();
-            }
-        } catch (IOException ignored) {
-            // the connection is not used any more
-        }
+        of(connection).ifPresent(socket -> BestEffort.quietly(socket::close));
     }
 
     private static Optional<Socket> of(Connection connection) {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import io.polylock.internal.support.SafeLog;
-import java.lang.System.Logger.Level;
+import io.polylock.internal.support.BestEffort;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
@@ -29,7 +28,7 @@ record DruidPool(Class<?> type, DataSource pool) {
 
     /** Wakes the thread that opens connections if a borrower waits, as each new borrower does. Does not wait for the server. */
     void serveWaitingThreads() {
-        try {
+        BestEffort.run("Druid was not told to replace a closed connection", () -> {
             Method signal = type.getDeclaredMethod("emptySignal");
             signal.setAccessible(true);
             Lock lock = (Lock) type.getMethod("getLock").invoke(pool);
@@ -41,8 +40,6 @@ record DruidPool(Class<?> type, DataSource pool) {
             } finally {
                 lock.unlock();
             }
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "Druid was not told to replace a closed connection", e);
-        }
+        });
     }
 }

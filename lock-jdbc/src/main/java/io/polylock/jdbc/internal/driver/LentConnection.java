@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.support.BackendThreads;
-import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.SQLException;
@@ -52,7 +51,7 @@ public final class LentConnection {
 
     /** Aborts the connection of the driver if it is known, because Agroal would neither close its own nor ever take it back. */
     public static void abort(Connection lent) {
-        ignoringFailure(() -> {
+        BestEffort.quietly(() -> {
             Optional<Connection> driver = DriverValue.read(DRIVERS, lent, Connection.class);
             if (driver.isPresent() || !isClosedByDriver(lent)) {
                 driver.orElse(lent).abort(Runnable::run);
@@ -71,25 +70,18 @@ public final class LentConnection {
     public static void discard(Connection lent, Connection forStatements) {
         Optional<DruidPool> druid = DruidPool.of(lent);
         // a socket with TLS would wait for a silent server for as long as for an answer
-        ignoringFailure(() -> forStatements.setNetworkTimeout(Runnable::run, 1));
+        BestEffort.quietly(() -> forStatements.setNetworkTimeout(Runnable::run, 1));
         abort(forStatements);
         evictFromAgroal(lent);
         // most pools drop a connection only after they have seen a connection error
-        ignoringFailure(() -> lent.prepareStatement("SELECT 1").close());
+        BestEffort.quietly(() -> lent.prepareStatement("SELECT 1").close());
         close(lent);
         druid.ifPresent(DruidPool::serveWaitingThreads);
     }
 
     public static void close(Connection lent) {
-        ignoringFailure(lent::close);
-    }
-
-    private static void ignoringFailure(SqlAction step) {
-        try {
-            step.run();
-        } catch (SQLException | RuntimeException ignored) {
-            // the outcome of the operation is known, and the pool replaces a broken connection
-        }
+        // the outcome of the operation is known, and the pool replaces a broken connection
+        BestEffort.quietly(lent::close);
     }
 
     /** A driver does not unwrap a closed connection. Wrappers answer {@code isClosed} without asking the driver. */
@@ -108,7 +100,7 @@ public final class LentConnection {
         if (AGROAL.isEmpty()) {
             return;
         }
-        try {
+        BestEffort.run("Agroal was not told to drop a closed connection", () -> {
             Object connection = lent;
             while (SPRING.isPresent() && SPRING.get().isInstance(connection)) {
                 connection = SPRING.get().getMethod("getTargetConnection").invoke(connection);
@@ -117,8 +109,6 @@ public final class LentConnection {
                 Object handler = AGROAL.get().getMethod("getHandler").invoke(connection);
                 handler.getClass().getMethod("setFlushOnly").invoke(handler);
             }
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "Agroal was not told to drop a closed connection", e);
-        }
+        });
     }
 }

@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.fence;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.spi.Deadline;
@@ -89,7 +90,8 @@ public final class FenceMaintenance {
     /** Returns the connection after each batch, because the application may need it. */
     private void cleanUp(Connection inUse) {
         Deque<String> next = new ArrayDeque<>(List.of(BEFORE_ALL_NAMES));
-        try {
+        // It fails at the shutdown, for example.
+        BestEffort.run("the cleanup of polylock_fence got no connection", () -> {
             while (!next.isEmpty()) {
                 String after = next.pop();
                 connections.use(connection -> {
@@ -100,9 +102,7 @@ public final class FenceMaintenance {
                     }
                 });
             }
-        } catch (SQLException | RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "the cleanup of polylock_fence got no connection", e); // as at the shutdown
-        }
+        });
     }
 
     /** Returns the name after which the next batch begins. */

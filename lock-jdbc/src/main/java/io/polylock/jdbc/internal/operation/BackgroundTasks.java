@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.operation;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
@@ -40,22 +41,18 @@ public final class BackgroundTasks {
 
     /** Waits for a short time, because a task may notify a waiting client of a release. */
     void finish() {
-        try {
+        BestEffort.quietly(() -> {
             if (!permits.tryAcquire(Integer.MAX_VALUE, CLOSE_MILLIS, TimeUnit.MILLISECONDS)) {
                 SafeLog.log(Level.DEBUG, "background tasks did not end before the backend was closed");
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 
     private void run(Runnable task) {
         try {
             if (!threads.isClosed()) {
-                task.run();
+                BestEffort.run("a background task failed", task::run);
             }
-        } catch (RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "a background task failed", e);
         } finally {
             permits.release();
         }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.operation;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.SqlAction;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
-import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -23,20 +23,11 @@ public final class Cancellation {
      */
     public static CompletableFuture<Boolean> start(BackendThreads threads, SqlAction request) {
         CompletableFuture<Boolean> isSent = new CompletableFuture<>();
-        if (!threads.tryCleanUp("cancel", () -> isSent.complete(send(request)))) {
+        Runnable send = () -> isSent.complete(BestEffort.run("an abandoned statement was not cancelled", request::run));
+        if (!threads.tryCleanUp("cancel", send)) {
             SafeLog.log(Level.DEBUG, "no thread could cancel a statement");
             isSent.complete(false);
         }
         return isSent;
-    }
-
-    private static boolean send(SqlAction request) {
-        try {
-            request.run();
-            return true;
-        } catch (SQLException | RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "an abandoned statement was not cancelled", e);
-            return false;
-        }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.pool;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.SqlFunction;
@@ -121,12 +122,7 @@ public final class RetryingDataSource implements DataSource {
 
     /** Returns false after an interrupt, which stays set. */
     private boolean pause() {
-        try {
-            clock.newPause().await(Duration.ofMillis(clock.random().nextLong(PAUSE_MILLIS, 2 * PAUSE_MILLIS)));
-            return true;
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        Duration time = Duration.ofMillis(clock.random().nextLong(PAUSE_MILLIS, 2 * PAUSE_MILLIS));
+        return BestEffort.quietly(() -> clock.newPause().await(time));
     }
 }

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
-import io.polylock.LockBackendException;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.Retention;
-import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -94,13 +92,11 @@ public final class IdleRowCleanup {
      */
     public void runAtClose() {
         if (lastAcquired.isPresent() && !hasStarted) {
-            try {
+            BestEffort.run("the cleanup at the close failed", () -> {
                 Deadline lastStart = Deadline.in(CLOSE_BUDGET);
                 run(lastAcquired.get(), retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
                 run("", retention, lastStart, CLOSE_BATCH_TIME_LIMIT);
-            } catch (LockBackendException e) {
-                SafeLog.log(Level.DEBUG, "the cleanup at the close failed", e);
-            }
+            });
         }
     }
 

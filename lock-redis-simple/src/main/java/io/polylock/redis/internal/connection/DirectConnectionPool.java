@@ -3,6 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.TlsErrors;
 import io.polylock.spi.BackendUrl;
@@ -46,7 +47,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         /** Closes the plain socket, because closing a TLS socket may wait for the server. */
         @Override
         public void abort() {
-            close(socket);
+            BestEffort.quietly(socket::close);
         }
     }
 
@@ -205,7 +206,7 @@ public final class DirectConnectionPool implements ConnectionPool {
             }
             return new DirectConnection(connection, socket);
         } catch (IOException | RuntimeException e) {
-            close(socket);
+            BestEffort.quietly(socket::close);
             settings.tls().ifPresent(Tls::reload);
             throw RedisErrors.noConnection(place(), e);
         }
@@ -223,14 +224,6 @@ public final class DirectConnectionPool implements ConnectionPool {
                 throw e;
             }
             throw TlsErrors.closedInHandshake(e);
-        }
-    }
-
-    private static void close(DeadlineSocket socket) {
-        try {
-            socket.close();
-        } catch (IOException ignored) {
-            // the connection is not used again
         }
     }
 }

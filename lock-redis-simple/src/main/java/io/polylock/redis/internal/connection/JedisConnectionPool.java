@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
@@ -102,7 +103,8 @@ public final class JedisConnectionPool implements ConnectionPool {
     public void discard(RedisConnection connection) {
         connection.connection().setBroken();
         connection.abort();
-        runOnWorker(() -> returnBroken(connection.connection()));
+        // the pool may fail to open a replacement, but the connection no longer counts as borrowed
+        runOnWorker(() -> BestEffort.quietly(() -> pool.returnBrokenResource(connection.connection())));
     }
 
     @Override
@@ -202,15 +204,6 @@ public final class JedisConnectionPool implements ConnectionPool {
     private void runOnWorker(Runnable work) {
         if (!threads.tryExecute(JOB, work)) {
             work.run(); // the backend is closed, or no thread can be started
-        }
-    }
-
-    @SuppressWarnings("EmptyCatch")
-    private void returnBroken(Connection connection) {
-        try {
-            pool.returnBrokenResource(connection);
-        } catch (RuntimeException ignored) {
-            // the pool failed to open a replacement, but the connection no longer counts as borrowed
         }
     }
 }

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +16,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Protocol.Command;
-import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -89,16 +88,8 @@ final class SharedRedisConnection implements RedisConnection {
     /** Java waits for the server when it closes a socket with TLS, for as long as the timeout of the socket. */
     @Override
     public void abort() {
-        try {
-            connection.setSoTimeout(1);
-        } catch (JedisConnectionException ignored) {
-            // the socket is closed already
-        }
-        try {
-            connection.forceDisconnect();
-        } catch (IOException ignored) {
-            // the connection is not used again
-        }
+        BestEffort.quietly(() -> connection.setSoTimeout(1)); // fails if the socket is closed already
+        BestEffort.quietly(connection::forceDisconnect);
     }
 
     /** Restores the timeout that the application had set. Returns whether the connection may return to the pool. */

@@ -4,6 +4,7 @@ package io.polylock.redis.internal.sentinel;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
@@ -181,13 +182,8 @@ public final class MasterLocator implements AutoCloseable {
     /** Requests wait meanwhile, because a suspected master may have restarted without data and would grant held locks. */
     @GuardedBy("queryLock")
     private void awaitEndOfPause(Deadline deadline) {
-        try {
-            threads.clock()
-                    .newPause()
-                    .await(threads.remaining(endOfPause.nanos() - deadline.nanos() < 0 ? endOfPause : deadline));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Duration time = threads.remaining(endOfPause.nanos() - deadline.nanos() < 0 ? endOfPause : deadline);
+        BestEffort.quietly(() -> threads.clock().newPause().await(time));
     }
 
     /**

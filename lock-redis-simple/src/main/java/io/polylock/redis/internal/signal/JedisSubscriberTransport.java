@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.signal;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.Deadline;
 import java.util.function.Consumer;
 import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.UnifiedJedis;
-import redis.clients.jedis.exceptions.JedisException;
 
 /** Subscribes through the public methods of a Jedis client. The client's own timeouts limit the time for connecting. */
 public record JedisSubscriberTransport(UnifiedJedis client) implements SubscriberTransport {
 
     @Override
     public void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort) {
-        abort.accept(() -> unsubscribe(subscriber));
+        // This cannot close the connection itself: if the server does not answer, the operating system ends it.
+        // It fails if the subscription has ended, or never began.
+        abort.accept(() -> BestEffort.quietly(subscriber::unsubscribe));
         client.subscribe(subscriber, channel);
     }
 
@@ -24,13 +26,4 @@ public record JedisSubscriberTransport(UnifiedJedis client) implements Subscribe
     /** Leaves the client open, because it belongs to the application. */
     @Override
     public void close() {}
-
-    /** Cannot close the connection itself: if the server does not answer, the operating system ends it. */
-    private static void unsubscribe(JedisPubSub subscriber) {
-        try {
-            subscriber.unsubscribe();
-        } catch (JedisException ignored) {
-            // the subscription has ended, or never began
-        }
-    }
 }

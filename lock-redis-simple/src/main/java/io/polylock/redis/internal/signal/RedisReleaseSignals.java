@@ -3,8 +3,8 @@ package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.RecentValues;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.internal.support.SignalSubscriptions.Remaining;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
@@ -17,7 +17,6 @@ import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.support.BackendThreads;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -135,13 +134,9 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     /** Signals another backend, unless the lock was acquired in the meantime. */
     private void passOnInBackground(LockName name) {
         Deadline deadline = Deadline.in(PASS_ON_TIME_LIMIT);
-        context.execute(() -> {
-            try {
-                Object unused = executor.unchecked().run(calls.passOn(name), QueueKind.HOLDER, deadline);
-            } catch (LockBackendException e) {
-                SafeLog.log(Level.DEBUG, "a release signal was not passed on; the waiting managers will poll", e);
-            }
-        });
+        context.execute(() -> BestEffort.run(
+                "a release signal was not passed on; the waiting managers will poll",
+                () -> executor.unchecked().run(calls.passOn(name), QueueKind.HOLDER, deadline)));
     }
 
     private final class MessageListener implements SignalSubscriber.Listener {

@@ -3,22 +3,19 @@ package io.polylock.redisson.internal.execution;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.redis.OneTimeLog;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.SentinelQuery;
 import io.polylock.redisson.internal.client.SentinelQuery.View;
 import io.polylock.spi.Deadline;
-import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Asks the sentinels whether a master without replicas is still the master. A failover takes the replica away from the old master,
@@ -115,12 +112,6 @@ public final class SentinelCheck {
     }
 
     private static void await(Future<?> future, long nanos) {
-        try {
-            future.get(nanos, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            SafeLog.log(Level.DEBUG, "a sentinel did not answer", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        BestEffort.run("a sentinel did not answer", () -> future.get(nanos, TimeUnit.NANOSECONDS));
     }
 }

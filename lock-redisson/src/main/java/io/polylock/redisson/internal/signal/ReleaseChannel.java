@@ -2,8 +2,8 @@
 package io.polylock.redisson.internal.signal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redisson.internal.client.RedissonInternals;
@@ -11,7 +11,6 @@ import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.support.BackendThreads;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -275,11 +274,9 @@ public final class ReleaseChannel {
          * fails if there is none, and leaves the channel locked inside Redisson.
          */
         void end() {
-            try {
+            BestEffort.run("a subscription could not be ended", () -> {
                 Future<?> unused = topic.removeListenerAsync(messageListenerId, statusListenerId);
-            } catch (RuntimeException e) {
-                SafeLog.log(Level.DEBUG, "a subscription could not be ended", e);
-            }
+            });
         }
     }
 }
