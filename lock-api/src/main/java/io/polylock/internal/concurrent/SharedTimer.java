@@ -2,7 +2,7 @@
 package io.polylock.internal.concurrent;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -89,7 +89,7 @@ public final class SharedTimer {
         }
         long now = clock.nanoTime();
         for (Optional<Task> task = takeDue(now); task.isPresent(); task = takeDue(now)) {
-            run(task.get().action);
+            BestEffort.isolate(Level.WARNING, "a task of the timer failed", task.get().action);
         }
         setAlarm();
     }
@@ -98,13 +98,5 @@ public final class SharedTimer {
         return tasks.isEmpty() || tasks.first().dueNanos - now > 0
                 ? Optional.empty()
                 : Optional.ofNullable(tasks.pollFirst());
-    }
-
-    private static void run(Runnable action) {
-        try {
-            action.run();
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.WARNING, () -> "a task of the timer failed", e);
-        }
     }
 }

@@ -11,8 +11,8 @@ import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseState.Phase;
 import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ResendingClient;
@@ -228,13 +228,8 @@ public final class ActiveLease {
     }
 
     private void runLossAction(Consumer<? super LossCause> action, LossCause cause) {
-        context.callbackPool().execute(() -> {
-            try {
-                action.accept(cause);
-            } catch (RuntimeException | Error e) {
-                SafeLog.log(Level.WARNING, () -> "a loss action of lock '" + slot.lockName() + "' failed", e);
-            }
-        });
+        String message = "a loss action of lock '" + slot.lockName() + "' failed";
+        context.callbackPool().execute(() -> BestEffort.isolate(Level.WARNING, message, () -> action.accept(cause)));
     }
 
     void end() {

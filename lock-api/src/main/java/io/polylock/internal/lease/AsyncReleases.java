@@ -4,8 +4,8 @@ package io.polylock.internal.lease;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -49,11 +49,9 @@ final class AsyncReleases {
 
     private static void unlessDone(
             CompletableFuture<?> outcome, LockClock.Workers workers, Duration delay, Runnable action) {
-        try {
+        BestEffort.isolate(Level.DEBUG, "a release continues without its timer", () -> {
             LockClock.Scheduled timer = workers.after(delay, action);
             CompletableFuture<?> unused = outcome.whenComplete((value, failure) -> timer.cancel());
-        } catch (RuntimeException | Error noThread) {
-            SafeLog.log(Level.DEBUG, () -> "a release continues without its timer", noThread);
-        }
+        });
     }
 }

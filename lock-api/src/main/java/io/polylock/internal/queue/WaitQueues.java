@@ -9,8 +9,8 @@ import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.Waiter.State;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.RecentValues;
-import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -415,11 +415,7 @@ public final class WaitQueues {
 
     /** Logs a failure instead of throwing it, because it must not make a call fail that has a lease. */
     private static void close(Subscription subscription) {
-        try {
-            subscription.close();
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, () -> "closing a subscription failed", e);
-        }
+        BestEffort.isolate(Level.DEBUG, "closing a subscription failed", subscription::close);
     }
 
     private long now() {

@@ -26,6 +26,15 @@ public final class BestEffort {
         return failureOf(step).isEmpty();
     }
 
+    /** Logs an error too, so that a listener or task cannot end the thread of the library that runs it. */
+    public static void isolate(Level level, String message, Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            SafeLog.log(level, message, e);
+        }
+    }
+
     private static Optional<Exception> failureOf(Step step) {
         try {
             step.run();

@@ -47,11 +47,8 @@ public final class SignalSubscriptions {
             if (ended) {
                 return;
             }
-            try {
-                signal.accept(listener);
-            } catch (RuntimeException | Error e) {
-                SafeLog.log(Level.WARNING, "a listener for the release of a lock failed", e);
-            }
+            BestEffort.isolate(
+                    Level.WARNING, "a listener for the release of a lock failed", () -> signal.accept(listener));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock.internal.node;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.WarningLog;
@@ -100,11 +101,7 @@ public final class QuorumEvents {
     private void publish(Runnable log, Consumer<RedlockListener> event) {
         Runnable report = () -> {
             log.run();
-            try {
-                event.accept(listener);
-            } catch (RuntimeException | Error e) {
-                SafeLog.log(Level.WARNING, "a listener of a quorum failed", e);
-            }
+            BestEffort.isolate(Level.WARNING, "a listener of a quorum failed", () -> event.accept(listener));
         };
         var unused = Futures.started(() -> CompletableFuture.runAsync(report, executor))
                 .whenComplete((done, refusal) -> {
