@@ -28,6 +28,10 @@ public record Causes(List<Throwable> chain) {
         return chain.get(chain.size() - 1);
     }
 
+    public boolean has(Class<? extends Throwable> type) {
+        return find(type).isPresent();
+    }
+
     /** The first one of a type. */
     public <T extends Throwable> Optional<T> find(Class<T> type) {
         return chain.stream().filter(type::isInstance).map(type::cast).findFirst();

@@ -28,28 +28,24 @@ public final class ConnectionErrors {
      * @param text the message of the root cause, without secrets
      */
     public static Optional<String> reason(Causes causes, String text) {
-        if (has(causes, UnknownHostException.class)) {
+        if (causes.has(UnknownHostException.class)) {
             return Optional.of("the host is unknown");
         }
-        if (has(causes, SocketTimeoutException.class) || has(causes, TimeoutException.class)) {
+        if (causes.has(SocketTimeoutException.class) || causes.has(TimeoutException.class)) {
             return Optional.of("no answer in time");
         }
-        if (has(causes, CertificateExpiredException.class) || has(causes, CertificateNotYetValidException.class)) {
+        if (causes.has(CertificateExpiredException.class) || causes.has(CertificateNotYetValidException.class)) {
             return Optional.of("its certificate has expired or is not valid yet: " + text);
         }
-        if (has(causes, CertPathBuilderException.class) || has(causes, CertPathValidatorException.class)) {
+        if (causes.has(CertPathBuilderException.class) || causes.has(CertPathValidatorException.class)) {
             return Optional.of("its certificate is not signed by a trusted authority (option trustStore)");
         }
-        if (has(causes, CertificateException.class)) {
+        if (causes.has(CertificateException.class)) {
             // the check of the host throws this class itself, and the other checks throw subclasses
             boolean isForAnotherHost = causes.root().getClass() == CertificateException.class;
             return Optional.of("its certificate is " + (isForAnotherHost ? "for another host: " : "invalid: ") + text);
         }
         String refusal = "it refused the TLS handshake, and may require a valid client certificate (option keyStore): ";
         return REFUSED_CLIENT.matcher(text).find() ? Optional.of(refusal + text) : Optional.empty();
-    }
-
-    private static boolean has(Causes causes, Class<? extends Throwable> type) {
-        return causes.find(type).isPresent();
     }
 }

@@ -103,7 +103,7 @@ public final class SqlErrors {
 
     /** The error for a statement that the server may have applied. */
     public LockBackendException unknown(String message, Throwable failure) {
-        boolean isLate = Causes.of(failure).find(SocketTimeoutException.class).isPresent();
+        boolean isLate = Causes.of(failure).has(SocketTimeoutException.class);
         return new LockBackendException(
                 Outcome.UNKNOWN, server + " " + message + reason(failure) + IN_DOUBT + (isLate ? LAG : ""), failure);
     }

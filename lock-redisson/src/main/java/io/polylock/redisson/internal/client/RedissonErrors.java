@@ -100,7 +100,7 @@ public final class RedissonErrors {
                     "no connection to " + place + ": an address of its client is not redis://host:port");
         }
         return new LockBackendException(
-                has(failure, NotSslRecordException.class) ? Outcome.REFUSED : Outcome.NOT_APPLIED,
+                Causes.of(failure).has(NotSslRecordException.class) ? Outcome.REFUSED : Outcome.NOT_APPLIED,
                 "no connection to " + place + ": " + reason(failure),
                 cause);
     }
@@ -128,18 +128,14 @@ public final class RedissonErrors {
     private static String reason(Throwable failure) {
         String remedy =
                 "; for a connection without TLS, the URL must begin with redisson:// (in a file of Redisson: redis://)";
-        if (has(failure, NotSslRecordException.class)) {
+        if (Causes.of(failure).has(NotSslRecordException.class)) {
             return "it does not speak TLS" + remedy;
         }
-        if (has(failure, SslHandshakeTimeoutException.class)) {
+        if (Causes.of(failure).has(SslHandshakeTimeoutException.class)) {
             return "it does not answer a TLS handshake" + remedy;
         }
         String text = firstPart(root(failure));
         return ConnectionErrors.reason(Causes.of(failure), text).orElse(text);
-    }
-
-    private static boolean has(Throwable failure, Class<? extends Throwable> type) {
-        return Causes.of(failure).find(type).isPresent();
     }
 
     /** True if the server answered that the key is on another server. */
