@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
-import io.polylock.jdbc.internal.driver.ExpiringFlag;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.postgresql.sql.LockSql;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.table;
 
 import io.polylock.internal.support.BestEffort;
-import io.polylock.jdbc.internal.driver.ExpiringFlag;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.spi.Deadline;

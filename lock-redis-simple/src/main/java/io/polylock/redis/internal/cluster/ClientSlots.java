@@ -2,10 +2,10 @@
 package io.polylock.redis.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.spi.BackendUrl.Host;
-import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.Sharding;
 import io.polylock.spi.support.BackendThreads;
@@ -36,8 +36,7 @@ public final class ClientSlots implements Sharding {
     private final RedisKeys keys;
     private final Supplier<Map<String, ConnectionPool>> nodes;
 
-    @GuardedBy("this")
-    private Deadline nextRead = Deadline.in(Duration.ZERO);
+    private final ExpiringFlag isRecent = new ExpiringFlag();
 
     @GuardedBy("this")
     private Future<?> lastRead = CompletableFuture.completedFuture(true);
@@ -64,8 +63,7 @@ public final class ClientSlots implements Sharding {
 
     /** Reads the slots in the background, unless they are recent or an earlier read still waits for the client's pool. */
     private synchronized void refresh() {
-        if (nextRead.hasPassed() && lastRead.isDone()) {
-            nextRead = Deadline.in(LONGEST_AGE);
+        if (lastRead.isDone() && isRecent.trySetFor(LONGEST_AGE)) {
             FutureTask<?> read = new FutureTask<>(this::read, true);
             lastRead = threads.tryExecute("slots", read) ? read : lastRead;
         }

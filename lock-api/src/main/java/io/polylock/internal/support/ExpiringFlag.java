@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.jdbc.internal.driver;
+package io.polylock.internal.support;
 
 import io.polylock.spi.Deadline;
 import java.time.Duration;
@@ -10,6 +10,8 @@ public final class ExpiringFlag {
 
     private final AtomicLong endNanos =
             new AtomicLong(Deadline.in(Duration.ZERO).nanos());
+
+    public ExpiringFlag() {}
 
     public void setFor(Duration time) {
         endNanos.set(Deadline.in(time).nanos());
