@@ -26,12 +26,14 @@ public final class BestEffort {
         return failureOf(step).isEmpty();
     }
 
-    /** Logs an error too, so that a listener or task cannot end the thread of the library that runs it. */
-    public static void isolate(Level level, String message, Runnable task) {
+    /** Also catches an {@link Error}, so that a listener or task cannot end its thread. Returns false after a failure, which it logs. */
+    public static boolean isolate(Level level, String message, Runnable task) {
         try {
             task.run();
+            return true;
         } catch (RuntimeException | Error e) {
             SafeLog.log(level, message, e);
+            return false;
         }
     }
 

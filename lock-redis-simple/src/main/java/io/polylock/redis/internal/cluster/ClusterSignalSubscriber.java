@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Backoff;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.script.RedisErrors;
@@ -13,6 +14,7 @@ import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock.Scheduled;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -173,12 +175,9 @@ public final class ClusterSignalSubscriber implements SignalSubscriber {
     }
 
     private boolean trySubscribe(int slot, Deadline deadline) {
-        try {
+        return BestEffort.isolate(Level.DEBUG, "a subscription to a slot was not restored", () -> {
             Future<?> unused = subscribe(slot, deadline);
-            return true;
-        } catch (RuntimeException | Error e) {
-            return false;
-        }
+        });
     }
 
     private synchronized void removeUnused() {

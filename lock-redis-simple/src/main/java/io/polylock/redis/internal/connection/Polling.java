@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
@@ -51,13 +51,9 @@ public final class Polling implements AutoCloseable {
 
     private void repeat() {
         for (Duration next = interval; !isClosedWithin(next); ) {
-            try {
-                query.run();
-                next = interval;
-            } catch (RuntimeException | Error e) {
-                SafeLog.log(Level.DEBUG, "a query for the current master failed; it is repeated", e);
-                next = PAUSE_AFTER_FAILURE;
-            }
+            boolean answered =
+                    BestEffort.isolate(Level.DEBUG, "a query for the current master failed; it is repeated", query);
+            next = answered ? interval : PAUSE_AFTER_FAILURE;
         }
     }
 
