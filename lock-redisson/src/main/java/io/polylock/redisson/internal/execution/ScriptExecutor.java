@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redisson.internal.client.BrokenConnections;
@@ -56,8 +56,7 @@ public final class ScriptExecutor implements AutoCloseable {
     private final LazyConnector connector;
     private final String place;
 
-    @GuardedBy("this")
-    private Deadline nextReconnect = Deadline.in(Duration.ZERO);
+    private final ExpiringFlag hasReconnected = new ExpiringFlag();
 
     /**
      * Sends nothing yet.
@@ -199,7 +198,7 @@ public final class ScriptExecutor implements AutoCloseable {
             boolean withdrawn = sent.guard().withdraw();
             if (RedissonErrors.isMissingAnswer(e)) {
                 sent.onMissingAnswer().run();
-            } else if (RedissonErrors.isFromReplica(e) && mayReconnect()) {
+            } else if (RedissonErrors.isFromReplica(e) && hasReconnected.trySetFor(RECONNECT_INTERVAL)) {
                 // waits, because the next request would take a connection before it is closed
                 tryClose(sent.request(), BrokenConnections::closeIdle, deadline);
             }
@@ -208,14 +207,6 @@ public final class ScriptExecutor implements AutoCloseable {
             }
             throw threads.isClosed() ? RedissonErrors.closedBeforeSending(place, e) : RedissonErrors.notSent(place, e);
         }
-    }
-
-    private synchronized boolean mayReconnect() {
-        if (!nextReconnect.hasPassed()) {
-            return false;
-        }
-        nextReconnect = Deadline.in(RECONNECT_INTERVAL);
-        return true;
     }
 
     /** Closes connections to the master of a request that has failed. Returns false if that has not ended by the deadline. */
