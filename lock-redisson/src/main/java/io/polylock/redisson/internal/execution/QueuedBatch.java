@@ -33,7 +33,7 @@ final class QueuedBatch {
     private final ReplicaAcknowledgement acknowledgement;
     private final Repetitions repetitions;
     private final Set<BatchedRequest<?, Object>> openAndRepeated = new HashSet<>();
-    private final Map<BatchedRequest<?, Object>, Progress.Waiting> open = new LinkedHashMap<>();
+    private final Map<BatchedRequest<?, Object>, ScriptProgress.Waiting> open = new LinkedHashMap<>();
     private final BlockingQueue<BatchedRequest<?, Object>> answered = new LinkedBlockingQueue<>();
 
     private record Member(BatchedRequest<?, Object> request, ScriptRequest script) {}
@@ -86,11 +86,11 @@ final class QueuedBatch {
     private void send(List<Member> group, Deadline deadline) {
         try {
             if (group.size() == 1 && !repetitions.areAwaitedApart()) {
-                Progress sent = acknowledgement.send(group.get(0).script);
+                ScriptProgress sent = acknowledgement.send(group.get(0).script);
                 advance(group.get(0).request, () -> sent);
                 return;
             }
-            Iterator<Progress.Waiting> sent = acknowledgement
+            Iterator<ScriptProgress.Waiting> sent = acknowledgement
                     .send(group.stream().map(Member::script).toList(), deadline)
                     .iterator();
             group.forEach(member -> advance(member.request, () -> orAlone(sent.next(), member)));
@@ -99,8 +99,8 @@ final class QueuedBatch {
         }
     }
 
-    private Progress orAlone(Progress.Waiting inBatch, Member member) {
-        return new Progress.Waiting(inBatch.answer(), () -> {
+    private ScriptProgress orAlone(ScriptProgress.Waiting inBatch, Member member) {
+        return new ScriptProgress.Waiting(inBatch.answer(), () -> {
             try {
                 return inBatch.next().get();
             } catch (LockBackendException e) {
@@ -114,10 +114,10 @@ final class QueuedBatch {
         });
     }
 
-    private void advance(BatchedRequest<?, Object> request, Supplier<Progress> step) {
+    private void advance(BatchedRequest<?, Object> request, Supplier<ScriptProgress> step) {
         try {
-            Progress progress = step.get();
-            if (progress instanceof Progress.Waiting waiting) {
+            ScriptProgress progress = step.get();
+            if (progress instanceof ScriptProgress.Waiting waiting) {
                 open.put(request, waiting);
                 Future<?> unused = waiting.answer().handle((reply, failure) -> answered.add(request));
             } else {

@@ -67,7 +67,7 @@ public final class ReplicaAcknowledgement {
         return send(new ScriptRequest(call, deadline)).finish();
     }
 
-    Progress.Waiting send(ScriptRequest request) {
+    ScriptProgress.Waiting send(ScriptRequest request) {
         return send(List.of(request), request.deadline(), () -> List.of(internals.sendDigest(request)))
                 .get(0);
     }
@@ -77,11 +77,11 @@ public final class ReplicaAcknowledgement {
      *
      * @param deadline the latest of their deadlines
      */
-    List<Progress.Waiting> send(List<ScriptRequest> requests, Deadline deadline) {
+    List<ScriptProgress.Waiting> send(List<ScriptRequest> requests, Deadline deadline) {
         return send(requests, deadline, () -> internals.sendDigests(requests, deadline, Optional.empty()));
     }
 
-    private List<Progress.Waiting> send(
+    private List<ScriptProgress.Waiting> send(
             List<ScriptRequest> requests, Deadline deadline, Supplier<List<Sent>> sendWithoutWait) {
         ScriptCall first = requests.get(0).call();
         Optional<InetSocketAddress> master =
@@ -92,7 +92,7 @@ public final class ReplicaAcknowledgement {
         boolean waits =
                 master.filter(mastersWithReplicas::contains).isPresent() && needsReplica(first) && permitsWait(first);
         List<Sent> sent = waits ? sendWithWait(requests, deadline) : sendWithoutWait.get();
-        BiFunction<Sent, Object, Progress> next = (answered, reply) -> {
+        BiFunction<Sent, Object, ScriptProgress> next = (answered, reply) -> {
             if (waits && answered.replicas().isEmpty()) {
                 master.ifPresent(mastersWithReplicas::remove); // it may have restarted or been a replica meanwhile
             }
@@ -111,9 +111,9 @@ public final class ReplicaAcknowledgement {
     }
 
     /** A script that has counted the replicas returns a list of its reply and their number, which is negative if INFO is forbidden. */
-    private Progress acknowledge(Sent sent, Object reply, Optional<InetSocketAddress> master) {
+    private ScriptProgress acknowledge(Sent sent, Object reply, Optional<InetSocketAddress> master) {
         if (!(reply instanceof List<?> lease && lease.size() == 2 && lease.get(1) instanceof Long counted)) {
-            return new Progress.Done(reply);
+            return new ScriptProgress.Done(reply);
         }
         ScriptCall call = sent.request().call();
         Deadline deadline = sent.request().deadline();
@@ -132,13 +132,13 @@ public final class ReplicaAcknowledgement {
                         && sentinelCheck.confirms(master.get(), deadline))) {
             throw RedissonErrors.unconfirmedMaster(executor.place(), Outcome.UNKNOWN);
         }
-        return new Progress.Done(lease.get(0));
+        return new ScriptProgress.Done(lease.get(0));
     }
 
-    private Progress sendAgain(ScriptRequest request, Optional<InetSocketAddress> master) {
+    private ScriptProgress sendAgain(ScriptRequest request, Optional<InetSocketAddress> master) {
         Sent sent = afterGrant(
                 () -> sendWithWait(List.of(request), request.deadline()).get(0));
-        return new Progress.Waiting(
+        return new ScriptProgress.Waiting(
                 sent.reply(), () -> afterGrant(() -> acknowledge(sent, executor.reply(sent), master)));
     }
 

@@ -145,8 +145,8 @@ public final class ScriptExecutor implements AutoCloseable {
         connector.close();
     }
 
-    private Progress.Waiting onReply(Sent sent) {
-        return onReply(sent, (last, reply) -> new Progress.Done(reply));
+    private ScriptProgress.Waiting onReply(Sent sent) {
+        return onReply(sent, (last, reply) -> new ScriptProgress.Done(reply));
     }
 
     /**
@@ -154,12 +154,12 @@ public final class ScriptExecutor implements AutoCloseable {
      *
      * @param next gets the attempt that was answered, which may be a repetition, and the reply
      */
-    Progress.Waiting onReply(Sent sent, BiFunction<Sent, Object, Progress> next) {
+    ScriptProgress.Waiting onReply(Sent sent, BiFunction<Sent, Object, ScriptProgress> next) {
         return onReply(sent, 0, next);
     }
 
-    private Progress.Waiting onReply(Sent sent, int repeats, BiFunction<Sent, Object, Progress> next) {
-        return new Progress.Waiting(sent.reply(), () -> {
+    private ScriptProgress.Waiting onReply(Sent sent, int repeats, BiFunction<Sent, Object, ScriptProgress> next) {
+        return new ScriptProgress.Waiting(sent.reply(), () -> {
             Object reply;
             try {
                 reply = reply(sent);

@@ -5,20 +5,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** The state of a request that may need several round trips. It lets one thread serve many requests, each as its answers arrive. */
-sealed interface Progress {
+sealed interface ScriptProgress {
 
-    record Done(Object reply) implements Progress {}
+    record Done(Object reply) implements ScriptProgress {}
 
     /**
      * A request that was sent.
      *
      * @param next waits for the answer until the deadline of the request and handles it; throws if the request has failed
      */
-    record Waiting(CompletableFuture<?> answer, Supplier<Progress> next) implements Progress {}
+    record Waiting(CompletableFuture<?> answer, Supplier<ScriptProgress> next) implements ScriptProgress {}
 
     /** Takes all remaining steps, and returns the reply. */
     default Object finish() {
-        Progress progress = this;
+        ScriptProgress progress = this;
         while (progress instanceof Waiting waiting) {
             progress = waiting.next.get();
         }
