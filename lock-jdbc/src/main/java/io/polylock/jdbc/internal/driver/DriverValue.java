@@ -9,19 +9,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** A value of a driver's connection that {@code java.sql} does not show. Immutable. */
-public final class DriverValue {
+/**
+ * A value of a driver's connection that {@code java.sql} does not show. Immutable.
+ *
+ * @param connectionType empty if the value cannot be read
+ */
+public record DriverValue(Optional<Class<?>> connectionType, List<Step> steps) {
 
-    private final Optional<Class<?>> connectionType;
-    private final List<Step> steps;
-
-    private interface Step {
+    /** Reads a getter or a field. */
+    public interface Step {
         Object read(Object owner) throws ReflectiveOperationException;
-    }
-
-    private DriverValue(Optional<Class<?>> connectionType, List<Step> steps) {
-        this.connectionType = connectionType;
-        this.steps = steps;
     }
 
     /**
