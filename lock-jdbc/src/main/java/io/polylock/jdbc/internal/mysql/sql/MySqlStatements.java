@@ -206,15 +206,13 @@ public final class MySqlStatements {
 
     /** Reads {@link LockRow}s, and waits for no other transaction. */
     public BoundSql rows(Collection<String> names, LockRow.Columns columns) {
-        return withNames(select(columns) + table + " WHERE " + WRITABLE + " AND name IN ", names, "");
+        return BoundSql.of(select(columns) + table + " WHERE " + WRITABLE + " AND " + nameIn(names), names.stream());
     }
 
     /** Reads those {@link LockRow}s that no other transaction has locked. */
     public BoundSql unlockedRows(Collection<String> names) {
-        return withNames(
-                select(LockRow.Columns.OF_LEASE) + table + " FORCE INDEX (PRIMARY) WHERE name IN ",
-                names,
-                " FOR UPDATE SKIP LOCKED");
+        String query = select(LockRow.Columns.OF_LEASE) + table + " FORCE INDEX (PRIMARY) WHERE " + nameIn(names);
+        return BoundSql.of(query + " FOR UPDATE SKIP LOCKED", names.stream());
     }
 
     /** Reads the {@link LockRow}s of held locks after a name. */
@@ -235,13 +233,10 @@ public final class MySqlStatements {
 
     /** Deletes those rows that are still idle. Only the syntax for several tables accepts the hint. */
     public BoundSql deleteIdle(Collection<String> names, Duration unusedFor) {
-        BoundSql delete = withNames(
-                expand("DELETE $TABLE FROM $TABLE FORCE INDEX (PRIMARY) WHERE $WRITABLE AND name IN "),
-                names,
-                " AND " + IDLE);
+        String delete = expand("DELETE $TABLE FROM $TABLE FORCE INDEX (PRIMARY) WHERE $WRITABLE AND ");
         return BoundSql.of(
-                delete.text(),
-                Stream.concat(delete.values().stream(), Stream.of(TimeUnit.MICROSECONDS.convert(unusedFor))));
+                delete + nameIn(names) + " AND " + IDLE,
+                Stream.concat(names.stream(), Stream.of(TimeUnit.MICROSECONDS.convert(unusedFor))));
     }
 
     /** The rows have no blanks, because the driver does not keep a statement of more than 4,096 characters. */
@@ -278,8 +273,8 @@ public final class MySqlStatements {
                 + (columns == LockRow.Columns.WITH_READERS ? ", readers" : ", NULL") + ", has_waiters FROM ";
     }
 
-    private static BoundSql withNames(String before, Collection<String> names, String after) {
-        return BoundSql.of(before + "(?" + ", ?".repeat(names.size() - 1) + ")" + after, names.stream());
+    private static String nameIn(Collection<String> names) {
+        return "name IN (?" + ", ?".repeat(names.size() - 1) + ")";
     }
 
     /** The smallest larger name. It is never empty, which MariaDB may be set to treat as null. */
