@@ -7,6 +7,7 @@ import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.RowMapper;
+import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.operation.Dialect;
@@ -36,9 +37,15 @@ record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed,
     private static final String RUNNING =
             "SELECT ID, TIME, INFO FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO IS NOT NULL";
 
+    /** Rolls back the transaction of a connection without autocommit, as closing it would. Settings of the session outlast that. */
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {
-        return MySqlSession.makeIdle(connection);
+        return MySqlSession.isIdle(connection)
+                || (!connection.getAutoCommit()
+                        && TimedConnection.probe(connection, () -> {
+                            PlainSql.execute(connection, "ROLLBACK AND NO CHAIN NO RELEASE");
+                            return MySqlSession.isIdle(connection);
+                        }));
     }
 
     @Override
@@ -71,7 +78,7 @@ record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed,
 
     @Override
     public boolean hasWaitedForRow(SQLException failure) {
-        return MySqlErrors.hasWaitedForRow(failure);
+        return MySqlErrors.hasWaitedTooLong(failure) || MySqlErrors.isCancellation(failure);
     }
 
     @Override

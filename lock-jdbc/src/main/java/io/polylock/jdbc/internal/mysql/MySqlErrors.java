@@ -68,11 +68,6 @@ public record MySqlErrors(SqlErrors general) {
                 : Optional.ofNullable(LOGIN.get(number(failure)));
     }
 
-    /** Whether a statement has failed because it waited for a row or the table. */
-    static boolean hasWaitedForRow(Throwable failure) {
-        return hasWaitedTooLong(failure) || isCancellation(failure);
-    }
-
     static boolean hasWaitedTooLong(Throwable failure) {
         return WAITED_TOO_LONG.contains(number(failure));
     }

@@ -32,16 +32,6 @@ final class MySqlSession {
 
     private MySqlSession() {}
 
-    /** Rolls back the transaction of a connection without autocommit, as closing it would. Settings of the session outlast that. */
-    static boolean makeIdle(Connection connection) throws SQLException {
-        return isIdle(connection)
-                || (!connection.getAutoCommit()
-                        && TimedConnection.probe(connection, () -> {
-                            PlainSql.execute(connection, "ROLLBACK AND NO CHAIN NO RELEASE");
-                            return isIdle(connection);
-                        }));
-    }
-
     /** Whether no transaction is open, and the driver knows the autocommit mode of the session. */
     static boolean isIdle(Connection connection) throws SQLException {
         int flags = flags(connection).orElse(0);
