@@ -2,14 +2,14 @@
 package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.hosts.Node.Role;
 import io.polylock.spi.LockClock;
 import java.math.BigDecimal;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.AbstractMap.SimpleEntry;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -95,13 +95,10 @@ final class MySqlNode {
     }
 
     static Map<String, String> show(Connection connection, String command) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(command)) {
-            Map<String, String> values = new HashMap<>();
-            while (rows.next()) {
-                values.put(rows.getString(1).toLowerCase(Locale.ROOT), rows.getString(2));
-            }
-            return values;
-        }
+        RowMapper<Map.Entry<String, String>> variable =
+                row -> new SimpleEntry<>(row.getString(1).toLowerCase(Locale.ROOT), row.getString(2));
+        Map<String, String> values = new HashMap<>();
+        PlainSql.query(connection, command, variable).forEach(each -> values.put(each.getKey(), each.getValue()));
+        return values;
     }
 }
