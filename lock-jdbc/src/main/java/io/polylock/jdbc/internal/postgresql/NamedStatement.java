@@ -26,15 +26,12 @@ record NamedStatement(Connection connection, Parsed parsed, Deadline waitEnd) {
     /** How long one locked row may delay the other locks of a statement. Longer than an operation on a lock keeps its row locked. */
     static final Duration BRIEF_WAIT = Duration.ofMillis(100);
 
-    private static final String PREFIX =
-            NamedParameters.of(SessionSettings.PREFIX).text();
-
     /** The text of a statement, which is parsed once. */
     record Parsed(NamedParameters plain, String prefixed) {
 
         static Parsed of(String sql) {
             NamedParameters plain = NamedParameters.of(sql);
-            return new Parsed(plain, PREFIX + plain.text());
+            return new Parsed(plain, SessionSettings.PREFIX + plain.text());
         }
     }
 
