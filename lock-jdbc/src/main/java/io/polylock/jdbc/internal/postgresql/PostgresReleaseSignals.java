@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.RecentValues;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.SignalSubscriptions;
@@ -259,11 +260,9 @@ final class PostgresReleaseSignals implements TableSignals {
 
     /** Removes this client from the row of a lock, and registers it again if a subscription has begun meanwhile. */
     private void unregister(LockName lock, String waiterId) {
-        try {
-            change(LockSql.UNREGISTER, lock, waiterId);
-        } catch (LockBackendException e) {
-            SafeLog.log(Level.DEBUG, "this client is still registered as waiting for a lock", e);
-        }
+        BestEffort.run(
+                "this client is still registered as waiting for a lock",
+                () -> change(LockSql.UNREGISTER, lock, waiterId));
         if (subscriptions.mark(lock.value()).isPresent()) {
             registerAgain(lock, waiterId);
         }
