@@ -19,7 +19,7 @@ record SqlName(String text, boolean isPlain) {
 
     /** Has no backslash or brace, because the drivers of MySQL take them for escapes, and so miss the end of the name. */
     private static final Pattern PART = Pattern.compile("(?<bare>[\\p{L}\\p{M}\\p{N}_$-]+)"
-            + "|\"(?<standard>(?:[^\"{}\\\\\\p{Cntrl}]|\"\")++)\"|`(?<backticks>(?:[^`{}\\\\\\p{Cntrl}]|``)++)`");
+            + "|\"(?:[^\"{}\\\\\\p{Cntrl}]|\"\")++\"|`(?:[^`{}\\\\\\p{Cntrl}]|``)++`");
 
     private static final Pattern PLAIN = Pattern.compile("[\\p{L}_][^-]*");
     private static final Pattern UPPER_CASE = Pattern.compile("[A-Z]+");
@@ -70,11 +70,8 @@ record SqlName(String text, boolean isPlain) {
         if (bare != null) {
             return new SqlName(bare, PLAIN.matcher(bare).matches());
         }
-        String standard = part.group("standard");
-        return new SqlName(
-                standard != null
-                        ? standard.replace("\"\"", "\"")
-                        : part.group("backticks").replace("``", "`"),
-                false);
+        String quoted = part.group();
+        String quote = quoted.substring(0, 1);
+        return new SqlName(quoted.substring(1, quoted.length() - 1).replace(quote + quote, quote), false);
     }
 }
