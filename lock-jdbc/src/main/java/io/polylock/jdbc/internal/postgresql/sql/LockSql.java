@@ -39,15 +39,13 @@ public final class LockSql {
                 AND (owner <> :owner AND expires_at > pg_catalog.clock_timestamp() OR token >= $LAST_TOKEN)),
             granted AS (
               INSERT INTO $TABLE AS lock (name, owner, label, token, acquired_at, expires_at)
-              SELECT :name, :owner, :label, $LEAST_TOKEN, pg_catalog.clock_timestamp(),
-                     pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond'
+              SELECT :name, :owner, :label, $LEAST_TOKEN, pg_catalog.clock_timestamp(), $EXPIRY
               WHERE NOT EXISTS (SELECT FROM held) AND $SETTINGS
               ON CONFLICT (name) DO UPDATE
               SET owner = excluded.owner, label = excluded.label, acquired_at = pg_catalog.clock_timestamp(),
                   token = CASE WHEN lock.owner = excluded.owner AND lock.expires_at > pg_catalog.clock_timestamp()
                                THEN lock.token ELSE greatest(lock.token + 1, excluded.token) END,
-                  expires_at = greatest(CASE WHEN lock.owner = excluded.owner THEN lock.expires_at END,
-                                        pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond')
+                  expires_at = greatest(CASE WHEN lock.owner = excluded.owner THEN lock.expires_at END, $EXPIRY)
               WHERE (lock.owner IS NULL OR lock.owner = excluded.owner
                      OR lock.expires_at <= pg_catalog.clock_timestamp())
                 AND lock.token < $LAST_TOKEN
@@ -98,8 +96,7 @@ public final class LockSql {
                 label = CASE WHEN owner IS NULL THEN :label ELSE label END,
                 token = CASE WHEN owner IS NULL THEN greatest(lock.token + 1, $LEAST_TOKEN) ELSE token END,
                 acquired_at = CASE WHEN owner IS NULL THEN pg_catalog.clock_timestamp() ELSE acquired_at END,
-                expires_at = CASE WHEN owner IS NULL
-                  THEN pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond' ELSE expires_at END
+                expires_at = CASE WHEN owner IS NULL THEN $EXPIRY ELSE expires_at END
             WHERE name = :name AND owner IS DISTINCT FROM :owner AND token < $LAST_TOKEN AND $SETTINGS
             RETURNING owner = :owner AS granted, token, owner::pg_catalog.text AS holder, $REMAINING
             """;
@@ -116,8 +113,8 @@ public final class LockSql {
                 token = CASE WHEN owner = :giver THEN greatest(lock.token + 1, $LEAST_TOKEN) ELSE token END,
                 acquired_at = CASE WHEN owner = :giver THEN pg_catalog.clock_timestamp() ELSE acquired_at END,
                 expires_at = CASE owner
-                  WHEN :giver THEN pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond'
-                  WHEN :owner THEN greatest(expires_at, pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond')
+                  WHEN :giver THEN $EXPIRY
+                  WHEN :owner THEN greatest(expires_at, $EXPIRY)
                   ELSE expires_at END
             WHERE name = :name AND $HELD AND token < $LAST_TOKEN AND $SETTINGS
             RETURNING owner = :owner AS granted, token, $REMAINING
@@ -127,8 +124,7 @@ public final class LockSql {
     public static final String RENEW =
             """
             UPDATE $TABLE AS lock
-            SET expires_at = CASE WHEN owner = :owner
-              THEN greatest(expires_at, pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond') ELSE expires_at END
+            SET expires_at = CASE WHEN owner = :owner THEN greatest(expires_at, $EXPIRY) ELSE expires_at END
             WHERE name = :name AND $HELD AND $SETTINGS
             RETURNING owner = :owner AS done
             """;

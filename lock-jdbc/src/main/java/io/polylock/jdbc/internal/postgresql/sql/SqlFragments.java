@@ -13,6 +13,9 @@ public final class SqlFragments {
     /** True if the lock of a row is held. */
     static final String HELD = "owner IS NOT NULL AND expires_at > pg_catalog.clock_timestamp()";
 
+    /** The end of a lease that begins now. */
+    static final String EXPIRY = "pg_catalog.clock_timestamp() + :ttl * interval '1 microsecond'";
+
     /** The smallest fencing token of a lease that begins now. */
     static final String NOW_AS_TOKEN =
             "(pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000)::bigint";
@@ -92,6 +95,7 @@ public final class SqlFragments {
         return sql.replace("$HOLDER", HOLDER)
                 .replace("$REMAINING", REMAINING)
                 .replace("$HELD", HELD)
+                .replace("$EXPIRY", EXPIRY)
                 .replace("$LEAST_TOKEN", NOW_AS_TOKEN)
                 .replace("$LAST_TOKEN", Long.toString(Fencing.TOKEN_LIMIT - 1))
                 .replace("$SETTINGS", SETTINGS)
