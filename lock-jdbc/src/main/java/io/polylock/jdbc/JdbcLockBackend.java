@@ -70,10 +70,10 @@ public final class JdbcLockBackend implements LockBackend {
         Queues queues = Queues.of(executor, database);
         this.acquires = queues.acquires(
                 (connection, request) -> database.leasesOf(request).acquire(connection, request),
-                (connection, batch) -> database.leasesOf(batch.get(0)).acquireAll(connection, batch));
+                (connection, batch) -> database.get().acquireAll().run(connection, batch));
         this.releases = queues.releases(
                 (connection, request) -> database.leasesOf(request).release(connection, request),
-                (connection, batch) -> database.leasesOf(batch.get(0)).releaseAll(connection, batch));
+                (connection, batch) -> database.get().releaseAll().run(connection, batch));
         // has turns of its own, because the readers of a busy lock would keep it waiting
         RowTurns<Boolean> holdBacks = queues.unreservedTurns((connection, request) -> {
             database.get().readers().holdBack(connection, request);

@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.TableSettings;
 import io.polylock.spi.Deadline;
@@ -31,13 +32,16 @@ public final class MySqlDatabase {
         var signals = new PolledSignals(table, executor, settings.pollInterval());
         var shared = new SharedWrites(
                 table, timed, signals::interestIn, settings.retention().duration());
-        var leases = new MySqlLeases(table, timed, errors, signals, shared);
+        var leases = new MySqlLeases(table, timed, errors, signals);
+        var readers = new MySqlReaders(table, timed, leases, shared);
         var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
         return new DatabaseParts(
                 new MySqlDialect(errors, table, timed, executor.threads().clock()),
                 errors.general(),
                 leases,
-                new MySqlReaders(table, timed, leases, shared),
+                readers,
+                shared::acquireAll,
+                SharedStatement.byMode(shared::releaseAll, readers::releaseAll),
                 MOST_SHARED_REQUESTS,
                 batches,
                 signals,

@@ -6,7 +6,6 @@ import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
 import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
-import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
@@ -15,8 +14,6 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.sql.SQLException;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -24,8 +21,7 @@ import java.util.OptionalLong;
  * Acquires, renews, hands over and releases leases, each in one statement. The answer is the key of the reply and never the count of rows,
  * which depends on an option of the driver. If a statement has changed nothing and has no key, a read tells why. Thread-safe.
  */
-record MySqlLeases(
-        MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals, SharedWrites shared)
+record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals)
         implements LeaseStatements.OfWriters {
 
     /** A token is at least the time in microseconds. A smaller key is that of an AUTO_INCREMENT column that was added after the check. */
@@ -64,18 +60,6 @@ record MySqlLeases(
     public ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException {
         long key = key(connection, table.statements(connection).release(request));
         return result(connection, key, request);
-    }
-
-    @Override
-    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
-            throws SQLException {
-        return shared.acquireAll(connection, requests);
-    }
-
-    @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
-            throws SQLException {
-        return shared.releaseAll(connection, requests);
     }
 
     /** Runs a statement that acquires a lock. Empty if it has changed nothing and has no key. */

@@ -76,14 +76,7 @@ record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases,
         return result;
     }
 
-    @Override
-    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
-            throws SQLException {
-        return shared.acquireAll(connection, requests);
-    }
-
-    @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+    Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         Deadline end = shared.onServer(connection, requests);
         Map<String, Decision<ReleaseResult>> decisions = shared.releaseAll(connection, requests);

@@ -102,8 +102,7 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
         return result;
     }
 
-    @Override
-    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
+    Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         Map<String, LockRequest> byName =
                 requests.stream().collect(Collectors.toMap(Decision::subject, request -> request));
@@ -117,8 +116,7 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
                 .bySubject(Parameters.ofAll(requests), decision);
     }
 
-    @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+    Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         Map<String, Object> parameters = Parameters.toRelease(requests, ownWaiterId.get());
         return table.checked(connection, LockSql.RELEASE_ALL)

@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.spi.ReadLeases;
@@ -22,11 +23,15 @@ public final class PostgresDatabase {
         PostgresErrors errors = new PostgresErrors(name, server);
         PostgresTable table = new PostgresTable(name, errors);
         var signals = new PostgresReleaseSignals(connections, table, executor, errors);
+        var writers = new LeaseOperations(table, errors.general(), signals::ownWaiterId);
+        var readers = new ReadOperations(table, errors.general(), signals::notifyEach);
         return new DatabaseParts(
                 new PostgresDialect(errors, table),
                 errors.general(),
-                new LeaseOperations(table, errors.general(), signals::ownWaiterId),
-                new ReadOperations(table, errors.general(), signals::notifyEach),
+                writers,
+                readers,
+                SharedStatement.byMode(writers::acquireAll, readers::acquireAll),
+                SharedStatement.byMode(writers::releaseAll, readers::releaseAll),
                 ReadLeases.MAX_READERS,
                 new PostgresBatchRenewal(table, executor, errors.general()),
                 signals,

@@ -44,8 +44,7 @@ record ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> 
                 .orElseThrow(() -> errors.tokensExhausted(request.name().value()));
     }
 
-    @Override
-    public Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
+    Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         table.checkForReaders(connection);
         RowMapper<Decision<Acquisition>> decision =
@@ -70,8 +69,7 @@ record ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> 
     }
 
     /** Waits for a locked row, because the other readers of a lock often change it. */
-    @Override
-    public Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
+    Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         return table.checked(connection, ReadSql.CHANGE)
                 .waitingBriefly()

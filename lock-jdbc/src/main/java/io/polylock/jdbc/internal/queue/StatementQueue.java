@@ -42,6 +42,12 @@ public final class StatementQueue<R> {
      */
     public interface SharedStatement<R> {
         Map<String, Decision<R>> run(TimedConnection connection, List<LockRequest> requests) throws SQLException;
+
+        /** Selects the statement by the mode of the requests. */
+        static <R> SharedStatement<R> byMode(SharedStatement<R> ofWriters, SharedStatement<R> ofReaders) {
+            return (connection, requests) ->
+                    (requests.get(0).isRead() ? ofReaders : ofWriters).run(connection, requests);
+        }
     }
 
     private final RequestQueue<LockRequest, Decision<R>> queue;

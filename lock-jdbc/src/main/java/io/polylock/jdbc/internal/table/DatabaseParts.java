@@ -3,6 +3,8 @@ package io.polylock.jdbc.internal.table;
 
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.Dialect;
+import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
+import io.polylock.spi.Acquisition;
 
 /**
  * The parts of a backend that differ between databases.
@@ -15,6 +17,8 @@ public record DatabaseParts(
         SqlErrors errors,
         LeaseStatements.OfWriters writers,
         LeaseStatements.OfReaders readers,
+        SharedStatement<Acquisition> acquireAll,
+        SharedStatement<ReleaseResult> releaseAll,
         int mostSharedRequests,
         BatchStatements batches,
         TableSignals signals,

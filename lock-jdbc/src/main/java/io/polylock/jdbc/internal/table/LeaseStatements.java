@@ -2,14 +2,11 @@
 package io.polylock.jdbc.internal.table;
 
 import io.polylock.jdbc.internal.driver.TimedConnection;
-import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.sql.SQLException;
-import java.util.List;
-import java.util.Map;
 
 /** The statements of one database for the leases of one mode. Implementations are thread-safe. */
 public interface LeaseStatements {
@@ -19,14 +16,6 @@ public interface LeaseStatements {
     Ownership renew(TimedConnection connection, LockRequest request) throws SQLException;
 
     ReleaseResult release(TimedConnection connection, LockRequest request) throws SQLException;
-
-    /** The shared statement of {@link #acquire}. */
-    Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
-            throws SQLException;
-
-    /** The shared statement of {@link #release}. */
-    Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
-            throws SQLException;
 
     /** The statements for exclusive leases. */
     interface OfWriters extends LeaseStatements {
