@@ -28,7 +28,7 @@ public final class MySqlDatabase {
             ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
         MySqlErrors errors = new MySqlErrors(settings.table(), server);
         TimedStatements timed = new TimedStatements(errors.general(), executor.threads());
-        MySqlTable table = new MySqlTable(settings.table(), timed, errors);
+        MySqlTable table = new MySqlTable(settings.table(), timed, errors.general());
         var signals = new PolledSignals(table, executor, settings.pollInterval());
         var shared = new SharedWrites(
                 table, timed, signals::interestIn, settings.retention().duration());

@@ -115,40 +115,6 @@ public record MySqlErrors(SqlErrors general) {
                 .orElseGet(() -> general.unknown(number > 0 ? "answered with an error" : "gave no answer", failure));
     }
 
-    LockBackendException noTable(String table) {
-        return general.refused("has no table " + table
-                + " that this user may read; grant SELECT, INSERT, UPDATE and DELETE on it, or create it:\n"
-                + MySqlTable.creation(table));
-    }
-
-    /**
-     * The error for a table that cannot keep locks safely.
-     *
-     * @param faults what it has or lacks
-     */
-    LockBackendException wrongTable(String table, String faults) {
-        return general.refused(wrongStructure(table, ": it " + faults));
-    }
-
-    /**
-     * The error for a table that can keep only exclusive locks.
-     *
-     * @param change the clause of ALTER TABLE that corrects it
-     */
-    LockBackendException noColumnForReaders(String table, String change) {
-        return general.refused("has a table " + table
-                + " without the column readers MEDIUMBLOB, which read locks need; this corrects it:\nALTER TABLE "
-                + table + " " + change);
-    }
-
-    LockBackendException notReplicated(String cause) {
-        return general.refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
-    }
-
-    LockBackendException noDatabase() {
-        return general.refused("has no current database; name one in the URL, or name the table as database.table");
-    }
-
     /** The error for a changed row without an answer in its key. */
     LockBackendException noKey(String table) {
         return new LockBackendException(
@@ -176,7 +142,7 @@ public record MySqlErrors(SqlErrors general) {
         };
     }
 
-    private static String wrongStructure(String table, String reason) {
+    static String wrongStructure(String table, String reason) {
         return "has a table " + table + " with the wrong structure" + reason
                 + "; correct or rename it. This creates the right one:\n" + MySqlTable.creation(table);
     }

@@ -7,6 +7,7 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
@@ -40,7 +41,7 @@ final class MySqlTable {
 
     private final LockTable table;
     private final TimedStatements timed;
-    private final MySqlErrors errors;
+    private final SqlErrors errors;
     private volatile Optional<Server> server = Optional.empty();
     private volatile Optional<Checked> checked = Optional.empty();
 
@@ -54,7 +55,7 @@ final class MySqlTable {
      */
     private record Server(String database, String writable, int flushSetting) {}
 
-    MySqlTable(LockTable table, TimedStatements timed, MySqlErrors errors) {
+    MySqlTable(LockTable table, TimedStatements timed, SqlErrors errors) {
         this.table = table;
         this.timed = timed;
         this.errors = errors;
@@ -98,7 +99,9 @@ final class MySqlTable {
                 checked.filter(found -> found.changeForReaders().isEmpty());
         Checked found = known.isPresent() ? known.get() : check(connection);
         found.changeForReaders().ifPresent(change -> {
-            throw errors.noColumnForReaders(name(), change);
+            throw errors.refused("has a table " + name()
+                    + " without the column readers MEDIUMBLOB, which read locks need; this corrects it:\nALTER TABLE "
+                    + name() + " " + change);
         });
         return found.statements().forReaders();
     }
@@ -108,16 +111,18 @@ final class MySqlTable {
         try {
             structure = structure(connection);
             BinaryLog.omission(connection.jdbc(), server(connection).database()).ifPresent(cause -> {
-                throw errors.notReplicated(cause);
+                throw errors.refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
             });
         } catch (SQLException e) {
             throw new NotSentException(e);
         }
         if (!structure.exists()) {
-            throw errors.noTable(name());
+            throw errors.refused("has no table " + name()
+                    + " that this user may read; grant SELECT, INSERT, UPDATE and DELETE on it, or create it:\n"
+                    + creation(name()));
         }
         structure.faults().ifPresent(faults -> {
-            throw errors.wrongTable(name(), faults);
+            throw errors.refused(MySqlErrors.wrongStructure(name(), ": it " + faults));
         });
         Checked found =
                 new Checked(new MySqlStatements(name(), server(connection).writable()), structure.changeForReaders());
@@ -178,8 +183,7 @@ final class MySqlTable {
             if (read.flushSetting() != 1) {
                 SafeLog.log(
                         Level.WARNING,
-                        errors.general().server()
-                                + " may lose locks in a crash; set innodb_flush_log_at_trx_commit = 1");
+                        errors.server() + " may lose locks in a crash; set innodb_flush_log_at_trx_commit = 1");
             }
         }
         return server.orElseThrow();
@@ -203,9 +207,13 @@ final class MySqlTable {
                     Optional<String> current = Optional.ofNullable(row.getString(1));
                     // a replica would run a statement that is logged as text with its own read_only, and fail
                     String writable = row.getBoolean(2) ? "TRUE" : MySqlStatements.WRITABLE;
-                    return new Server(named.or(() -> current).orElseThrow(errors::noDatabase), writable, row.getInt(3));
+                    return new Server(named.or(() -> current).orElseThrow(this::noDatabase), writable, row.getInt(3));
                 })
                 .get(0);
+    }
+
+    private LockBackendException noDatabase() {
+        return errors.refused("has no current database; name one in the URL, or name the table as database.table");
     }
 
     private static String quoted(String identifier) {

@@ -161,7 +161,7 @@ class MySqlSharedStatementsIT {
         TimedStatements timed = new TimedStatements(
                 errors.general(), DATABASE.closeLater(new BackendThreads("polylock-test", LockClock.system())));
         SharedWrites writes = new SharedWrites(
-                new MySqlTable(LockTable.of("polylock"), timed, errors),
+                new MySqlTable(LockTable.of("polylock"), timed, errors.general()),
                 timed,
                 name -> name.value().equals("b") ? Interest.WAITS : Interest.NONE,
                 Duration.ofHours(1));
