@@ -21,7 +21,7 @@ public final class PostgresDatabase {
     public static DatabaseParts parts(
             ConnectionSource connections, OperationExecutor executor, LockTable name, String server) {
         PostgresErrors errors = new PostgresErrors(name, server);
-        PostgresTable table = new PostgresTable(name, errors);
+        PostgresTable table = new PostgresTable(name, errors.general());
         var signals = new PostgresReleaseSignals(connections, table, executor, errors);
         var writers = new LeaseOperations(table, errors.general(), signals::ownWaiterId);
         var readers = new ReadOperations(table, errors.general(), signals::notifyEach);

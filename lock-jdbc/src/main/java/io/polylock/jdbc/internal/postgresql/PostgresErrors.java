@@ -149,22 +149,6 @@ public record PostgresErrors(LockTable table, SqlErrors general) {
                 + " pg_advisory_lock, pg_advisory_unlock and pg_try_advisory_xact_lock_shared)");
     }
 
-    /**
-     * The error for an UNLOGGED table, which is empty after a crash.
-     *
-     * @param relation the table or a partition, as in a statement
-     */
-    LockBackendException unlogged(String relation) {
-        return general.refused("would lose all locks in a crash, because table " + relation
-                + " is UNLOGGED; this corrects it: ALTER TABLE " + relation + " SET LOGGED");
-    }
-
-    LockBackendException ownerTooShort() {
-        return general.refused("has a column owner in table " + table
-                + " that is too short for readers; drop any view on it, then this corrects it:\nALTER TABLE "
-                + table.quoted() + " ALTER owner TYPE text");
-    }
-
     /** Whether the credentials are wrong or missing, or the server has no connection left. */
     static boolean isLoginDenied(SQLException e) {
         return isRejectedLogin(e) || List.of("28000", "28P01", "53300").contains(String.valueOf(e.getSQLState()));

@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.postgresql;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.NotSentException;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
@@ -46,7 +47,7 @@ final class PostgresTable {
             """;
 
     private final LockTable table;
-    private final PostgresErrors errors;
+    private final SqlErrors errors;
     private final ExpiringFlag notificationQueueFull = new ExpiringFlag();
     private final Map<String, NamedStatement.Parsed> statements = new ConcurrentHashMap<>();
     private volatile Optional<Properties> known = Optional.empty();
@@ -72,7 +73,7 @@ final class PostgresTable {
         }
     }
 
-    PostgresTable(LockTable table, PostgresErrors errors) {
+    PostgresTable(LockTable table, SqlErrors errors) {
         this.table = table;
         this.errors = errors;
     }
@@ -112,7 +113,9 @@ final class PostgresTable {
     void checkForReaders(TimedConnection connection) throws SQLException {
         if (known.map(Properties::lacksRoomForReaders).orElse(true)
                 && refresh(connection).filter(Properties::lacksRoomForReaders).isPresent()) {
-            throw errors.ownerTooShort();
+            throw errors.refused("has a column owner in table " + table
+                    + " that is too short for readers; drop any view on it, then this corrects it:\nALTER TABLE "
+                    + table.quoted() + " ALTER owner TYPE text");
         }
     }
 
@@ -137,7 +140,8 @@ final class PostgresTable {
     private Optional<Properties> refresh(TimedConnection connection) throws SQLException {
         Optional<Properties> found = read(connection);
         found.flatMap(Properties::unlogged).ifPresent(relation -> {
-            throw errors.unlogged(relation);
+            throw errors.refused("would lose all locks in a crash, because table " + relation
+                    + " is UNLOGGED; this corrects it: ALTER TABLE " + relation + " SET LOGGED");
         });
         known = found;
         return found;

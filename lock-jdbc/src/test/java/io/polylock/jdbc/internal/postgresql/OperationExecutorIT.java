@@ -39,7 +39,7 @@ class OperationExecutorIT {
         pool.setMaximumPoolSize(1);
         LockTable table = LockTable.of("polylock");
         PostgresErrors errors = new PostgresErrors(table, "PostgreSQL");
-        Dialect dialect = new PostgresDialect(errors, new PostgresTable(table, errors));
+        Dialect dialect = new PostgresDialect(errors, new PostgresTable(table, errors.general()));
         executor = new OperationExecutor(Internals.asOwn(pool), new DialectSource() {
             @Override
             public Optional<Dialect> known() {
