@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.hosts;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.spi.Deadline;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 
@@ -16,11 +16,10 @@ final class Doubts {
 
     private final long chosenNanos;
 
-    @GuardedBy("this")
-    private Deadline stalledFrom = Deadline.in(Duration.ZERO);
+    /** Set until a stall has lasted long enough to count. */
+    private final ExpiringFlag isShort = new ExpiringFlag();
 
-    @GuardedBy("this")
-    private Deadline stalledUntil = stalledFrom;
+    private final ExpiringFlag isStalled = new ExpiringFlag();
 
     @GuardedBy("this")
     private boolean hasLasted;
@@ -35,11 +34,11 @@ final class Doubts {
     /** Ignores a statement that was sent to a former writer. */
     synchronized void add(long sentNanos) {
         if (sentNanos - chosenNanos > 0) {
-            if (stalledUntil.hasPassed()) {
-                stalledFrom = Deadline.in(STALL);
+            if (!isStalled.isSet()) {
+                isShort.setFor(STALL);
             }
-            stalledUntil = Deadline.in(STALL_GAP);
-            hasLasted = stalledFrom.hasPassed();
+            isStalled.setFor(STALL_GAP);
+            hasLasted = !isShort.isSet();
             isNew = true;
         }
     }
@@ -55,6 +54,6 @@ final class Doubts {
 
     /** Whether they have been added for seconds, until recently. */
     synchronized boolean showStall() {
-        return hasLasted && !stalledUntil.hasPassed();
+        return hasLasted && isStalled.isSet();
     }
 }
