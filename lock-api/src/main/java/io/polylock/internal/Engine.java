@@ -190,7 +190,7 @@ public final class Engine {
         try {
             context.store().backend().close();
         } catch (RuntimeException e) {
-            SafeLog.logFailure(Level.WARNING, () -> "closing the backend failed", e);
+            SafeLog.logFailure(Level.WARNING, "closing the backend failed", e);
         }
     }
 }

@@ -160,7 +160,7 @@ public final class AcquireLoop implements AcquireSteps {
         try {
             readers.holdBackReaders(new LockRequest(waiter.name(), OwnerToken.random(), "", time, timeLimit()));
         } catch (RuntimeException e) {
-            SafeLog.log(Level.DEBUG, () -> "holding back the readers of lock '" + waiter.name() + "' failed", e);
+            SafeLog.log(Level.DEBUG, "holding back the readers of lock '" + waiter.name() + "' failed", e);
         }
     }
 
@@ -177,7 +177,7 @@ public final class AcquireLoop implements AcquireSteps {
                     .flatMap(inspection -> inspection.inspect(waiter.name(), timeLimit()))
                     .ifPresent(holder -> waitQueues.inspected(queue, holder, obstacle(holder)));
         } catch (RuntimeException e) {
-            SafeLog.log(Level.DEBUG, () -> "reading the holder of lock '" + waiter.name() + "' failed", e);
+            SafeLog.log(Level.DEBUG, "reading the holder of lock '" + waiter.name() + "' failed", e);
         }
     }
 

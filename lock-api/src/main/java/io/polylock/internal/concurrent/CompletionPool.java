@@ -93,7 +93,7 @@ public final class CompletionPool implements Executor {
         } else if (warned.compareAndSet(false, true)) {
             SafeLog.log(
                     Level.WARNING,
-                    () -> "all " + (threads + MOST_SPARE_THREADS)
+                    "all " + (threads + MOST_SPARE_THREADS)
                             + " threads that complete futures are busy, so futures "
                             + "miss their deadlines; run stages and bodies of callAsync that block on an executor of the application");
         }

@@ -142,7 +142,7 @@ public final class EventPublisher {
                 dispatcher.dispatch(listener -> method.accept(listener, event));
             }
         } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, () -> "publishing an event failed", e);
+            SafeLog.log(Level.DEBUG, "publishing an event failed", e);
         }
     }
 }

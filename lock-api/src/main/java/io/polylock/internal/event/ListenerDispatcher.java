@@ -54,7 +54,7 @@ public final class ListenerDispatcher {
         try {
             event.accept(listener);
         } catch (Throwable e) { // A listener in another JVM language may also throw checked exceptions.
-            SafeLog.log(Level.WARNING, () -> "a listener failed: " + name(), e);
+            SafeLog.log(Level.WARNING, "a listener failed: " + name(), e);
         } finally {
             freePlace();
         }
@@ -72,7 +72,7 @@ public final class ListenerDispatcher {
         if (count > 0) {
             SafeLog.log(
                     Level.WARNING,
-                    () -> count + " events were dropped because more than " + CAPACITY
+                    count + " events were dropped because more than " + CAPACITY
                             + " waited for a listener, or no thread could be started for it: " + name());
         }
     }

@@ -135,7 +135,7 @@ public final class Candidate {
         }
         SafeLog.logFailure(
                 warns ? Level.WARNING : Level.DEBUG,
-                () -> "the candidate for lock '" + name + "' could not acquire it, and tries again",
+                "the candidate for lock '" + name + "' could not acquire it, and tries again",
                 failure);
     }
 

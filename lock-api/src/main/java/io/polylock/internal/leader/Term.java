@@ -43,7 +43,7 @@ final class Term {
             }
         } catch (Throwable failure) { // A task in another JVM language may throw anything.
             Level level = failure instanceof InterruptedException && !lasts() ? Level.DEBUG : Level.WARNING;
-            SafeLog.log(level, () -> "the task of the leader of lock '" + lease.lockName() + "' failed", failure);
+            SafeLog.log(level, "the task of the leader of lock '" + lease.lockName() + "' failed", failure);
         } finally {
             end();
             boolean unused = Thread.interrupted(); // No interrupt follows, so none can end the release.
@@ -58,7 +58,7 @@ final class Term {
             if (!lease.isLost()) {
                 SafeLog.log(
                         Level.WARNING,
-                        () -> "the leader of lock '" + lease.lockName()
+                        "the leader of lock '" + lease.lockName()
                                 + "' steps down, because its lease was not renewed in time");
             }
         }

@@ -229,7 +229,7 @@ public final class RenewalScheduler {
             try {
                 queue.threads().execute(() -> renew(queue.take(), queue));
             } catch (RejectedExecutionException managerClosed) {
-                SafeLog.log(Level.DEBUG, () -> "leases are not renewed, because the manager is closed");
+                SafeLog.log(Level.DEBUG, "leases are not renewed, because the manager is closed");
             } catch (RuntimeException | Error noThread) {
                 List<ActiveLease> unsent = queue.take();
                 stopAwaiting(unsent, queue);

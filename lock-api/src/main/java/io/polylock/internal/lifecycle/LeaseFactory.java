@@ -96,10 +96,7 @@ public record LeaseFactory(
         CompletableFuture<Ownership> ended = Futures.started(() ->
                         Interrupts.defer(() -> sender.release(slot, release)).orElseThrow())
                 .exceptionally(failure -> {
-                    SafeLog.log(
-                            Level.DEBUG,
-                            () -> "releasing lock '" + request.name() + "' failed; it is repeated",
-                            failure);
+                    SafeLog.log(Level.DEBUG, "releasing lock '" + request.name() + "' failed; it is repeated", failure);
                     context.undoQueue().addGrant(slot, request);
                     return Ownership.ABSENT;
                 });

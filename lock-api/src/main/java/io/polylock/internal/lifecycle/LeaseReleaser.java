@@ -138,7 +138,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
             result = leaseFactory.create(grant, nextWaiter.options(), attemptContext, this, context.blockingSender());
         } catch (RuntimeException | Error e) {
             waitQueues.cancelHandover(nextWaiter);
-            SafeLog.log(Level.DEBUG, () -> "lock '" + nextWaiter.name() + "' was handed over but could not be used", e);
+            SafeLog.log(Level.DEBUG, "lock '" + nextWaiter.name() + "' was handed over but could not be used", e);
             return;
         }
         if (!(result instanceof AttemptResult.Acquired acquired)) {

@@ -130,7 +130,7 @@ final class SignalFollowUp {
     private static void failed(LockName name, Throwable problem) {
         SafeLog.log(
                 Level.DEBUG,
-                () -> "the release of lock '" + name + "' was not signalled again; the waiting managers poll it",
+                "the release of lock '" + name + "' was not signalled again; the waiting managers poll it",
                 problem);
     }
 }

@@ -48,7 +48,7 @@ public record QueueSubscriber(EngineContext context, WaitQueues waitQueues, Slot
     private void failed(Throwable problem) {
         SafeLog.log(
                 Level.DEBUG,
-                () -> "subscribing to releases of lock '" + slot.storedName() + "' failed; it is polled instead",
+                "subscribing to releases of lock '" + slot.storedName() + "' failed; it is polled instead",
                 problem);
         boolean isRefused = problem instanceof LockBackendException failure && failure.outcome() == Outcome.REFUSED;
         waitQueues.notSubscribed(queue, isRefused ? Signals.UNAVAILABLE : Signals.FAILED);

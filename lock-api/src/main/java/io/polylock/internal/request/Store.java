@@ -118,7 +118,7 @@ public final class Store {
         try {
             return sharding.isPresent() ? Objects.requireNonNull(sharding.get().serverOf(name)) : UNKNOWN_SERVER;
         } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, () -> "the backend failed to name the server of lock '" + name + "'", e);
+            SafeLog.log(Level.DEBUG, "the backend failed to name the server of lock '" + name + "'", e);
             return UNKNOWN_SERVER;
         }
     }

@@ -4,7 +4,6 @@ package io.polylock.internal.support;
 import io.polylock.LockException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
-import java.util.function.Supplier;
 
 /** The logger of the library, {@code io.polylock}. Ignores exceptions of log handlers, because they must not end a renewal. */
 public final class SafeLog {
@@ -14,24 +13,16 @@ public final class SafeLog {
     private SafeLog() {}
 
     public static void log(Level level, String message) {
-        log(level, () -> message);
-    }
-
-    public static void log(Level level, Supplier<String> message) {
         ignoringFailures(() -> LOG.log(level, message));
     }
 
     public static void log(Level level, String message, Throwable cause) {
-        log(level, () -> message, cause);
-    }
-
-    public static void log(Level level, Supplier<String> message, Throwable cause) {
         ignoringFailures(() -> LOG.log(level, message, cause));
     }
 
     /** Logs one line with the reason of a failure, and its stack trace at DEBUG. */
-    public static void logFailure(Level level, Supplier<String> message, Throwable failure) {
-        log(level, () -> withReason(message.get(), failure));
+    public static void logFailure(Level level, String message, Throwable failure) {
+        ignoringFailures(() -> LOG.log(level, withReason(message, failure)));
         log(Level.DEBUG, message, failure);
     }
 

@@ -275,8 +275,7 @@ public final class UndoQueue {
 
     /** Gives up after twice the TTL, because then also a request that arrived late has expired in the store. */
     private void retryOrGiveUp(Entry entry, Throwable failure) {
-        SafeLog.log(
-                Level.DEBUG, () -> "a release to undo a request for '" + entry.request.name() + "' failed", failure);
+        SafeLog.log(Level.DEBUG, "a release to undo a request for '" + entry.request.name() + "' failed", failure);
         long giveUpNanos = 2 * (entry.request.ttl().toNanos() + answerWithin.toNanos());
         if (clock.nanoTime() - entry.startNanos < giveUpNanos) {
             workers.after(entry.nextBackoff(), () -> execute(entry));

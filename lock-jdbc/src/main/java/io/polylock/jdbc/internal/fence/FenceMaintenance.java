@@ -117,8 +117,7 @@ public final class FenceMaintenance {
         } catch (SQLException e) {
             // With REPEATABLE READ as the default of the pool, a concurrent claim makes one batch fail.
             if (table.failureOf(e) != FenceTable.Failure.STALE_SNAPSHOT) {
-                SafeLog.logFailure(
-                        Level.WARNING, () -> "the cleanup of polylock_fence failed, and is repeated later", e);
+                SafeLog.logFailure(Level.WARNING, "the cleanup of polylock_fence failed, and is repeated later", e);
                 return Optional.empty();
             }
         }
