@@ -16,15 +16,15 @@ import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.queue.WaitStep;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.request.RequestSender;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReadLeases;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Waits for a lock on behalf of one call: asks the queue of the lock for the next step, carries it out and reports its
@@ -80,7 +80,7 @@ public final class AcquireLoop implements AcquireSteps {
             } else if (step instanceof WaitStep.Subscribe subscribe) {
                 new QueueSubscriber(context, waitQueues, waiter.slot(), subscribe.queue()).start();
             } else if (step instanceof WaitStep.Inspect inspect) {
-                send(() -> inspect(inspect.queue()));
+                send("reading the holder", () -> inspect(inspect.queue()));
             } else if (step instanceof WaitStep.Pause pause) {
                 if (!hasAsked) {
                     // The lock is held by this manager, or other calls are first in the queue.
@@ -122,9 +122,11 @@ public final class AcquireLoop implements AcquireSteps {
                 attempt.answer(), () -> answered(attempt.rest().run(), timeLimit, start)));
     }
 
-    /** Starts a request that yields no lease. */
-    private void send(Runnable request) {
-        pending = Optional.of(new PendingStep<>(sender.run(waiter.slot(), request), Optional::empty));
+    /** Starts a request that yields no lease. Its failure is logged, and the wait goes on. */
+    private void send(String what, BestEffort.Step request) {
+        String failure = what + " of lock '" + waiter.name() + "' failed";
+        CompletableFuture<?> answer = sender.call(waiter.slot(), () -> BestEffort.run(failure, request));
+        pending = Optional.of(new PendingStep<>(answer, Optional::empty));
     }
 
     private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
@@ -149,18 +151,13 @@ public final class AcquireLoop implements AcquireSteps {
     /** The store admits readers again by itself, with the end of the wait at the latest, so a writer that gives up sends nothing. */
     private void startHoldingBack(ReadLeases readers) {
         Duration time = waitQueues.refusedByReaders(waiter);
-        send(() -> holdBack(readers, time));
+        send("holding back the readers", () -> holdBack(readers, time));
     }
 
     private void holdBack(ReadLeases readers, Duration longest) {
         Duration time = Duration.ofNanos(Math.min(longest.toNanos(), waiter.remainingNanos(context.nanoTime())));
-        if (time.compareTo(Checks.SMALLEST_TTL) < 0) {
-            return;
-        }
-        try {
+        if (time.compareTo(Checks.SMALLEST_TTL) >= 0) {
             readers.holdBackReaders(new LockRequest(waiter.name(), OwnerToken.random(), "", time, timeLimit()));
-        } catch (RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "holding back the readers of lock '" + waiter.name() + "' failed", e);
         }
     }
 
@@ -172,13 +169,9 @@ public final class AcquireLoop implements AcquireSteps {
     }
 
     private void inspect(WaitQueue queue) {
-        try {
-            context.feature(Inspection.class)
-                    .flatMap(inspection -> inspection.inspect(waiter.name(), timeLimit()))
-                    .ifPresent(holder -> waitQueues.inspected(queue, holder, obstacle(holder)));
-        } catch (RuntimeException e) {
-            SafeLog.log(Level.DEBUG, "reading the holder of lock '" + waiter.name() + "' failed", e);
-        }
+        context.feature(Inspection.class)
+                .flatMap(inspection -> inspection.inspect(waiter.name(), timeLimit()))
+                .ifPresent(holder -> waitQueues.inspected(queue, holder, obstacle(holder)));
     }
 
     private AttemptResult.Obstacle obstacle(Holder holder) {

@@ -38,14 +38,6 @@ public record RequestSender(Store store, Optional<ServerLimiters> requestThreads
     }
 
     /** Runs work that may wait for the server of a slot. */
-    public CompletableFuture<?> run(Slot slot, Runnable work) {
-        return call(slot, () -> {
-            work.run();
-            return true;
-        });
-    }
-
-    /** Runs work that may wait for the server of a slot, and has a result. */
     public <T> CompletableFuture<T> call(Slot slot, Supplier<T> work) {
         return requestThreads.isPresent()
                 ? requestThreads.get().submit(slot, () -> Futures.of(work))
