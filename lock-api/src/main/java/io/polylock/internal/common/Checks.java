@@ -27,34 +27,23 @@ public final class Checks {
         if (name.isBlank()) {
             throw new IllegalArgumentException("a lock name must not be blank but was '" + shown(name) + "'");
         }
-        text("a lock name", name);
+        text("a lock name", name, LONGEST_NAME);
     }
 
     public static void permits(int permits) {
-        if (permits < 1 || permits > MOST_PERMITS) {
-            throw new IllegalArgumentException(
-                    "the number of permits must be 1 to " + MOST_PERMITS + " but was " + permits);
-        }
+        inRange("the number of permits", permits, 1, MOST_PERMITS);
     }
 
     public static void nameWithPermits(String name) {
-        int length = name.codePointCount(0, name.length());
-        if (length > LONGEST_NAME_WITH_PERMITS) {
-            throw new IllegalArgumentException("the name of a lock with several permits must have at most "
-                    + LONGEST_NAME_WITH_PERMITS + " code points but has " + length + ": '" + shown(name) + "'");
-        }
+        text("the name of a lock with several permits", name, LONGEST_NAME_WITH_PERMITS);
     }
 
     public static void label(String label) {
-        text("a label", Objects.requireNonNull(label, "label"));
+        text("a label", Objects.requireNonNull(label, "label"), LONGEST_NAME);
     }
 
     public static void ttl(Duration ttl) {
-        Objects.requireNonNull(ttl, "ttl");
-        if (ttl.compareTo(SMALLEST_TTL) < 0 || ttl.compareTo(LARGEST_TTL) > 0) {
-            throw new IllegalArgumentException(
-                    "a TTL must be " + SMALLEST_TTL + " to " + LARGEST_TTL + " but was " + ttl);
-        }
+        inRange("a TTL", Objects.requireNonNull(ttl, "ttl"), SMALLEST_TTL, LARGEST_TTL);
     }
 
     public static void answerWithin(Duration bound) {
@@ -78,10 +67,7 @@ public final class Checks {
     }
 
     public static void pageLimit(int limit) {
-        if (limit < 1 || limit > Inspection.LARGEST_PAGE) {
-            throw new IllegalArgumentException(
-                    "a page limit must be 1 to " + Inspection.LARGEST_PAGE + " but was " + limit);
-        }
+        inRange("a page limit", limit, 1, Inspection.LARGEST_PAGE);
     }
 
     /** The nanoseconds of a duration, or the nearest {@code long} if there are too many. */
@@ -89,11 +75,17 @@ public final class Checks {
         return TimeUnit.NANOSECONDS.convert(duration);
     }
 
-    private static void text(String what, String text) {
+    private static <T extends Comparable<T>> void inRange(String what, T value, T least, T most) {
+        if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
+            throw new IllegalArgumentException(what + " must be " + least + " to " + most + " but was " + value);
+        }
+    }
+
+    private static void text(String what, String text, int longest) {
         int length = text.codePointCount(0, text.length());
-        if (length > LONGEST_NAME) {
-            throw new IllegalArgumentException(what + " must have at most " + LONGEST_NAME + " code points but has "
-                    + length + ": '" + shown(text) + "'");
+        if (length > longest) {
+            throw new IllegalArgumentException(what + " must have at most " + longest + " code points but has " + length
+                    + ": '" + shown(text) + "'");
         }
         for (int i = 0, point; i < text.length(); i += Character.charCount(point)) {
             point = text.codePointAt(i);
