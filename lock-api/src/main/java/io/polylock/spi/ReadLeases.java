@@ -2,6 +2,7 @@
 package io.polylock.spi;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -52,7 +53,8 @@ public non-sealed interface ReadLeases extends BackendFeature {
      * @param holdBackReaders performs {@link #holdBackReaders}
      */
     static ReadLeases of(LockBackend backend, Consumer<LockRequest> holdBackReaders) {
-        return new ReadersByMode(backend, holdBackReaders);
+        return new ReadersByMode(
+                Objects.requireNonNull(backend, "backend"), Objects.requireNonNull(holdBackReaders, "holdBackReaders"));
     }
 
     /**

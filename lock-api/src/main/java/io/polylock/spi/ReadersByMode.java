@@ -2,19 +2,10 @@
 package io.polylock.spi;
 
 import io.polylock.LockMode;
-import java.util.Objects;
 import java.util.function.Consumer;
 
 /** The result of {@link ReadLeases#of}. Thread-safe. */
-final class ReadersByMode implements ReadLeases {
-
-    private final LockBackend backend;
-    private final Consumer<LockRequest> holdBackReaders;
-
-    ReadersByMode(LockBackend backend, Consumer<LockRequest> holdBackReaders) {
-        this.backend = Objects.requireNonNull(backend, "backend");
-        this.holdBackReaders = Objects.requireNonNull(holdBackReaders, "holdBackReaders");
-    }
+record ReadersByMode(LockBackend backend, Consumer<LockRequest> holdBack) implements ReadLeases {
 
     @Override
     @SuppressWarnings("ReferenceEquality") // A wrapper may be equal to its backend.
@@ -39,6 +30,6 @@ final class ReadersByMode implements ReadLeases {
 
     @Override
     public void holdBackReaders(LockRequest request) {
-        holdBackReaders.accept(request);
+        holdBack.accept(request);
     }
 }
