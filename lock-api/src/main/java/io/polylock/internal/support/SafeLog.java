@@ -13,29 +13,21 @@ public final class SafeLog {
     private SafeLog() {}
 
     public static void log(Level level, String message) {
-        ignoringFailures(() -> LOG.log(level, message));
+        BestEffort.quietly(() -> LOG.log(level, message));
     }
 
     public static void log(Level level, String message, Throwable cause) {
-        ignoringFailures(() -> LOG.log(level, message, cause));
+        BestEffort.quietly(() -> LOG.log(level, message, cause));
     }
 
     /** Logs one line with the reason of a failure, and its stack trace at DEBUG. */
     public static void logFailure(Level level, String message, Throwable failure) {
-        ignoringFailures(() -> LOG.log(level, withReason(message, failure)));
+        BestEffort.quietly(() -> LOG.log(level, withReason(message, failure)));
         log(Level.DEBUG, message, failure);
     }
 
     static String withReason(String message, Throwable failure) {
         String reason = failure instanceof LockException ? String.valueOf(failure.getMessage()) : failure.toString();
         return message + ": " + reason.lines().findFirst().orElse("");
-    }
-
-    private static void ignoringFailures(Runnable logging) {
-        try {
-            logging.run();
-        } catch (RuntimeException brokenHandler) {
-            // The locks must work even if the logging of the application fails.
-        }
     }
 }
