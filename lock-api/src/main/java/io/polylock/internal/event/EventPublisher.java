@@ -10,7 +10,7 @@ import io.polylock.LockTimeoutException;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.concurrent.CallerLoader;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.lang.System.Logger.Level;
@@ -136,13 +136,11 @@ public final class EventPublisher {
     }
 
     private <E extends LockEvent> void publish(BiConsumer<LockListener, E> method, E event) {
-        try {
+        BestEffort.isolate(Level.DEBUG, "publishing an event failed", () -> {
             JfrGate.record(method, event);
             for (ListenerDispatcher dispatcher : dispatchers) {
                 dispatcher.dispatch(listener -> method.accept(listener, event));
             }
-        } catch (RuntimeException | Error e) {
-            SafeLog.log(Level.DEBUG, "publishing an event failed", e);
-        }
+        });
     }
 }

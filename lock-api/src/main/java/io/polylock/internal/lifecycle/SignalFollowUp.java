@@ -4,6 +4,7 @@ package io.polylock.internal.lifecycle;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.queue.WaitQueues;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -58,7 +59,7 @@ final class SignalFollowUp {
             }
             return leftToOthers;
         } catch (RuntimeException e) {
-            failed(name, e); // the release has succeeded, and the lease must end
+            SafeLog.log(Level.DEBUG, notSignalled(name), e); // the release has succeeded, and the lease must end
             return Optional.empty();
         }
     }
@@ -87,7 +88,7 @@ final class SignalFollowUp {
             Optional.ofNullable(planned.put(name, new Planned(id, timer)))
                     .ifPresent(earlier -> earlier.timer().cancel());
         } catch (RuntimeException | Error noTimer) {
-            failed(name, noTimer);
+            SafeLog.log(Level.DEBUG, notSignalled(name), noTimer);
         }
     }
 
@@ -101,15 +102,13 @@ final class SignalFollowUp {
             return;
         }
         long end = context.nanoTime() + context.answerWithin().toNanos();
-        try {
-            context.subscriptionPool().execute(() -> {
-                if (passOn(name, end)) {
-                    planAgain(name, attempt);
-                }
-            });
-        } catch (RuntimeException | Error noThread) {
-            failed(name, noThread);
-        }
+        Runnable signal = () -> {
+            if (passOn(name, end)) {
+                planAgain(name, attempt);
+            }
+        };
+        BestEffort.isolate(Level.DEBUG, notSignalled(name), () -> context.subscriptionPool()
+                .execute(signal));
     }
 
     private synchronized boolean takePlanned(LockName name, long id) {
@@ -122,15 +121,12 @@ final class SignalFollowUp {
         try {
             return left > 0 && signals.orElseThrow().passOn(name, Duration.ofNanos(left));
         } catch (RuntimeException e) {
-            failed(name, e);
+            SafeLog.log(Level.DEBUG, notSignalled(name), e);
             return false;
         }
     }
 
-    private static void failed(LockName name, Throwable problem) {
-        SafeLog.log(
-                Level.DEBUG,
-                "the release of lock '" + name + "' was not signalled again; the waiting managers poll it",
-                problem);
+    private static String notSignalled(LockName name) {
+        return "the release of lock '" + name + "' was not signalled again; the waiting managers poll it";
     }
 }
