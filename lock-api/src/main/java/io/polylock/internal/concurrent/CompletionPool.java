@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
@@ -71,9 +72,7 @@ public final class CompletionPool implements Executor {
         if (!checkPlanned.compareAndSet(false, true)) {
             return;
         }
-        try {
-            sharedTimer.after(INTERVAL, this::check);
-        } catch (RuntimeException | Error noThread) {
+        if (!BestEffort.isolate(Level.DEBUG, "no timer for stages", () -> sharedTimer.after(INTERVAL, this::check))) {
             checkPlanned.set(false);
         }
     }
@@ -101,9 +100,7 @@ public final class CompletionPool implements Executor {
 
     private void addSpareThread() {
         spareThreads.incrementAndGet();
-        try {
-            sparePool.execute(this::runWaiting);
-        } catch (RuntimeException | Error closedOrNoThread) {
+        if (!BestEffort.isolate(Level.DEBUG, "no spare thread for stages", () -> sparePool.execute(this::runWaiting))) {
             spareThreads.decrementAndGet();
         }
     }
