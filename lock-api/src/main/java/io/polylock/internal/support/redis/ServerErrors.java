@@ -38,18 +38,18 @@ public record ServerErrors(String keys, String channels, String unnamedCommands)
             Pattern.compile("([0-9a-f]{40})\\b.*?@user_script: ?([0-9]{1,4})", Pattern.DOTALL);
 
     private static final Map<String, Meaning> BY_CODE = Map.ofEntries(
-            notApplied("LOADING", "is loading its data"),
-            notApplied("READONLY", "is a read-only replica"),
-            notApplied("MASTERDOWN", "is a replica that has lost its master"),
-            notApplied("CLUSTERDOWN", "belongs to a cluster that is down"),
-            notApplied("TRYAGAIN", "is moving the keys of this lock"),
-            notApplied("NOREPLICAS", "has too few replicas to accept writes"),
-            notApplied("OOM", "has reached its maxmemory"),
-            notApplied("MISCONF", "accepts no writes because it cannot save its data"),
-            notApplied("BUSY", "is busy with another script"),
-            refused("NOAUTH", "requires a password"),
-            refused("WRONGPASS", "refused the user name or password"),
-            refused("DENIED", "accepts only local connections, because it is in protected mode"));
+            entry("LOADING", Outcome.NOT_APPLIED, "is loading its data"),
+            entry("READONLY", Outcome.NOT_APPLIED, "is a read-only replica"),
+            entry("MASTERDOWN", Outcome.NOT_APPLIED, "is a replica that has lost its master"),
+            entry("CLUSTERDOWN", Outcome.NOT_APPLIED, "belongs to a cluster that is down"),
+            entry("TRYAGAIN", Outcome.NOT_APPLIED, "is moving the keys of this lock"),
+            entry("NOREPLICAS", Outcome.NOT_APPLIED, "has too few replicas to accept writes"),
+            entry("OOM", Outcome.NOT_APPLIED, "has reached its maxmemory"),
+            entry("MISCONF", Outcome.NOT_APPLIED, "accepts no writes because it cannot save its data"),
+            entry("BUSY", Outcome.NOT_APPLIED, "is busy with another script"),
+            entry("NOAUTH", Outcome.REFUSED, "requires a password"),
+            entry("WRONGPASS", Outcome.REFUSED, "refused the user name or password"),
+            entry("DENIED", Outcome.REFUSED, "accepts only local connections, because it is in protected mode"));
 
     /** Refusals whose code is only {@code ERR}, by the beginning of their text. */
     private static final Map<String, String> BY_TEXT = Map.of(
@@ -118,11 +118,7 @@ public record ServerErrors(String keys, String channels, String unnamedCommands)
         return line.find() ? LuaScript.commandAt(line.group(1), Integer.parseInt(line.group(2))) : Optional.empty();
     }
 
-    private static Map.Entry<String, Meaning> notApplied(String code, String words) {
-        return Map.entry(code, new Meaning(Outcome.NOT_APPLIED, words + " (" + code + ")"));
-    }
-
-    private static Map.Entry<String, Meaning> refused(String code, String words) {
-        return Map.entry(code, new Meaning(Outcome.REFUSED, words + " (" + code + ")"));
+    private static Map.Entry<String, Meaning> entry(String code, Outcome outcome, String words) {
+        return Map.entry(code, new Meaning(outcome, words + " (" + code + ")"));
     }
 }
