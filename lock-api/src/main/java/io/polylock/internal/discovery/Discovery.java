@@ -58,18 +58,25 @@ public final class Discovery {
      */
     private static final int MAX_ERRORS = 16;
 
-    private Discovery() {}
+    /** The factories that this search has found, by the names of their classes. */
+    private final Map<String, LockBackendFactory> factories = new LinkedHashMap<>();
+
+    private final List<String> errors = new ArrayList<>();
+
+    private Discovery() {
+        addServices(Thread.currentThread().getContextClassLoader());
+        addServices(Discovery.class.getClassLoader());
+    }
 
     public static LockBackend open(BackendUrl url) {
         ModuleVersions.requireEqual(Discovery.class);
-        List<String> errors = new ArrayList<>();
-        Map<String, LockBackendFactory> factories = factories(errors);
-        if (matching(factories, url).isEmpty()) {
-            BUNDLED.forEach(name -> addIfPresent(name, factories, errors));
+        Discovery search = new Discovery();
+        if (search.matching(url).isEmpty()) {
+            BUNDLED.forEach(search::addIfPresent);
         }
-        List<LockBackendFactory> matching = matching(factories, url);
+        List<LockBackendFactory> matching = search.matching(url);
         if (matching.isEmpty()) {
-            throw notFound(url, factories, errors);
+            throw search.notFound(url);
         }
         if (matching.size() > 1) {
             throw new IllegalArgumentException("more than one backend opens " + url.scheme() + " URLs: "
@@ -81,8 +88,7 @@ public final class Discovery {
         return matching.get(0).open(url);
     }
 
-    private static IllegalArgumentException notFound(
-            BackendUrl url, Map<String, LockBackendFactory> factories, List<String> errors) {
+    private IllegalArgumentException notFound(BackendUrl url) {
         TreeSet<String> schemes = new TreeSet<>();
         factories.values().forEach(factory -> schemes.addAll(factory.schemes()));
         schemes.removeIf(scheme -> scheme.contains(":") && schemes.contains(scheme.split(":", 2)[0]));
@@ -101,7 +107,7 @@ public final class Discovery {
     }
 
     /** Selects as {@link LockBackendFactory#schemes} describes. */
-    private static List<LockBackendFactory> matching(Map<String, LockBackendFactory> factories, BackendUrl url) {
+    private List<LockBackendFactory> matching(BackendUrl url) {
         String scheme = url.scheme();
         String withSubprotocol = scheme + ":" + url.rest().split(":", 2)[0];
         List<LockBackendFactory> exact = new ArrayList<>();
@@ -118,7 +124,7 @@ public final class Discovery {
         return !exact.isEmpty() ? exact : !general.isEmpty() ? general : any;
     }
 
-    private static void addIfPresent(String name, Map<String, LockBackendFactory> factories, List<String> errors) {
+    private void addIfPresent(String name) {
         if (factories.containsKey(name)) {
             return;
         }
@@ -133,16 +139,8 @@ public final class Discovery {
         }
     }
 
-    private static Map<String, LockBackendFactory> factories(List<String> errors) {
-        Map<String, LockBackendFactory> factories = new LinkedHashMap<>();
-        addServices(Thread.currentThread().getContextClassLoader(), factories, errors);
-        addServices(Discovery.class.getClassLoader(), factories, errors);
-        return factories;
-    }
-
     /** Continues after an error, because a backend without the jar of its client must not hide the others. */
-    private static void addServices(
-            @Nullable ClassLoader loader, Map<String, LockBackendFactory> factories, List<String> errors) {
+    private void addServices(@Nullable ClassLoader loader) {
         Iterator<LockBackendFactory> services =
                 ServiceLoader.load(LockBackendFactory.class, loader).iterator();
         while (errors.size() < MAX_ERRORS) {
