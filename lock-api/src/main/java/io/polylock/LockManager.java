@@ -88,6 +88,8 @@ public final class LockManager implements AutoCloseable {
      */
     public static LockManager of(LockBackend backend, ManagerOptions options) {
         ModuleVersions.requireEqual(LockManager.class);
+        Objects.requireNonNull(options, "options");
+        Objects.requireNonNull(backend, "backend");
         return new LockManager(new Engine(backend, options, EngineSettings.DEFAULTS));
     }
 

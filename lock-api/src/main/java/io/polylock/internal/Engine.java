@@ -33,7 +33,6 @@ import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReadLeases;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 
 /** Assembles the parts of a lock manager on one backend, and closes them. Also sends the requests that create no lease. Thread-safe. */
@@ -53,13 +52,7 @@ public final class Engine {
     private final Candidates candidates;
 
     public Engine(LockBackend backend, ManagerOptions options, EngineSettings settings) {
-        this(
-                backend,
-                options,
-                settings,
-                StartPhase.Source.of(
-                        Objects.requireNonNull(options, "options").clock(),
-                        Objects.requireNonNull(backend, "backend")));
+        this(backend, options, settings, StartPhase.Source.of(options.clock(), backend));
     }
 
     Engine(LockBackend backend, ManagerOptions options, EngineSettings settings, StartPhase.Source start) {
