@@ -245,9 +245,7 @@ public final class DistributedLock {
      */
     @SuppressWarnings("overloads")
     public <T extends @Nullable Object> T call(Duration wait, LockFunction<T> body) throws Exception {
-        try (Lease lease = acquire(wait)) {
-            return body.call(lease);
-        }
+        return call(wait, (LockBody<T, Exception>) body::call);
     }
 
     /**
@@ -259,9 +257,7 @@ public final class DistributedLock {
      */
     @SuppressWarnings("overloads")
     public void run(Duration wait, LockAction task) throws Exception {
-        try (Lease lease = acquire(wait)) {
-            task.run(lease);
-        }
+        run(wait, (LockTask<Exception>) task::run);
     }
 
     /**
