@@ -84,12 +84,9 @@ public final class BackendUrl {
             int slash = hierarchy.indexOf('/');
             String authority = slash < 0 ? hierarchy : hierarchy.substring(0, slash);
             int at = authority.lastIndexOf('@');
-            Optional<String> userInfo = at < 0 ? Optional.empty() : Optional.of(authority.substring(0, at));
-            this.user = userInfo.map(
-                            info -> decoded(info.indexOf(':') < 0 ? info : info.substring(0, info.indexOf(':'))))
-                    .filter(name -> !name.isEmpty());
-            this.password = userInfo.filter(info -> info.indexOf(':') >= 0)
-                    .map(info -> decoded(info.substring(info.indexOf(':') + 1)));
+            String[] login = authority.substring(0, Math.max(0, at)).split(":", 2);
+            this.user = Optional.of(decoded(login[0])).filter(name -> !name.isEmpty());
+            this.password = login.length > 1 ? Optional.of(decoded(login[1])) : Optional.empty();
             this.hosts = hosts(scheme, authority.substring(at + 1));
             this.path = slash < 0 ? "" : decoded(hierarchy.substring(slash + 1));
         } else {
