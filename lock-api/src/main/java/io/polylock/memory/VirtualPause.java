@@ -59,13 +59,10 @@ final class VirtualPause implements LockClock.Pause {
 
     @Override
     public void wake() {
-        virtualTime.lock().lock();
-        try {
+        virtualTime.runLocked(() -> {
             wokenUp = true;
             waiting.ifPresent(virtualTime::resume);
             waiting.ifPresent(LockSupport::unpark);
-        } finally {
-            virtualTime.lock().unlock();
-        }
+        });
     }
 }

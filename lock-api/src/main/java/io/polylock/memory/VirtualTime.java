@@ -164,20 +164,16 @@ final class VirtualTime {
     }
 
     private void addRunning(int change) {
-        lock.lock();
-        try {
+        runLocked(() -> {
             running += change;
             runningChanged.signalAll();
-        } finally {
-            lock.unlock();
-        }
+        });
     }
 
     /** Marks the calling thread as paused. The caller must hold the lock. */
     void pauseCaller() {
         if (isCallerTracked() && paused.add(Thread.currentThread())) {
-            running--;
-            runningChanged.signalAll();
+            addRunning(-1);
         }
     }
 
@@ -203,13 +199,17 @@ final class VirtualTime {
     }
 
     void interrupt(Thread thread) {
-        lock.lock();
-        try {
+        runLocked(() -> {
             resume(thread);
             thread.interrupt();
-        } finally {
-            lock.unlock();
-        }
+        });
+    }
+
+    void runLocked(Runnable action) {
+        locked(() -> {
+            action.run();
+            return true;
+        });
     }
 
     private <T> T locked(Supplier<T> action) {
