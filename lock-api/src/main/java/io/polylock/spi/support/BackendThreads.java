@@ -55,7 +55,7 @@ public final class BackendThreads implements AutoCloseable {
      * Returns a pool that starts a thread whenever none is idle. It throws {@link RejectedExecutionException} after {@link #close}, or if
      * no thread starts.
      *
-     * @param job the second part of the names of the threads; all calls with the same job share them
+     * @param job the second part of the names of the threads; all calls with the same job and limit share them
      */
     public Executor pool(String job) {
         return task -> execute(job, () -> workers.unlimitedLane(job), task);
@@ -63,7 +63,7 @@ public final class BackendThreads implements AutoCloseable {
 
     /** As {@link #pool(String)}, but with at most this many threads. Further tasks wait in their order. */
     public Executor pool(String job, int threads) {
-        return task -> execute(job, () -> workers.lane(job, threads), task);
+        return task -> execute(job + "/" + threads, () -> workers.lane(job, threads), task);
     }
 
     /** Runs a task on the {@linkplain #pool(String) pool} of a job. Returns false if it will not run. */
@@ -178,12 +178,12 @@ public final class BackendThreads implements AutoCloseable {
         }
     }
 
-    private void execute(String job, Supplier<Executor> newPool, Runnable task) {
+    private void execute(String key, Supplier<Executor> newPool, Runnable task) {
         if (isClosed() || !enter()) {
             throw new RejectedExecutionException("the backend is closed");
         }
         try {
-            pools.computeIfAbsent(job, absent -> newPool.get()).execute(() -> runAndLeave(task));
+            pools.computeIfAbsent(key, absent -> newPool.get()).execute(() -> runAndLeave(task));
         } catch (OutOfMemoryError noThread) {
             leave();
             throw new RejectedExecutionException("the JVM cannot start a thread", noThread);

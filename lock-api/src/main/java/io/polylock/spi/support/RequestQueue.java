@@ -72,7 +72,8 @@ public final class RequestQueue<C, R> {
         /**
          * Starts no thread yet.
          *
-         * @param connections the number of connections
+         * @param connections the number of connections. A caller runs its request alone only while one is free. Senders may exceed the
+         *     number, and must then wait for the pool of the client
          * @param place the address of the store, for messages
          * @param notSentInTime the failure of a request whose deadline passed before it was written
          */
@@ -125,7 +126,8 @@ public final class RequestQueue<C, R> {
      *
      * @param connections the most connections of the pool that the requests of this queue use at a time
      * @param bytes the approximate size of a request on the connection
-     * @param runBatch {@linkplain BatchedRequest#claim claims} each request just before it writes it, and gives each a result
+     * @param runBatch {@linkplain BatchedRequest#claim claims} each request just before it writes it, and gives each a result. One
+     *     without a result waits for its deadline. If a sender's batch throws, its requests end by {@link BatchedRequest#batchFailed}
      */
     public RequestQueue(
             Pool pool, int connections, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
@@ -205,7 +207,10 @@ public final class RequestQueue<C, R> {
         }
     }
 
-    /** Runs requests in batches on the thread of the caller, past the queue. All have a result afterwards. */
+    /**
+     * Runs requests in batches on the thread of the caller, past the queue. An exception of a batch reaches the caller, although earlier
+     * batches may have been applied.
+     */
     public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
         List<BatchedRequest<C, R>> requests = contents.stream()
                 .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
@@ -273,7 +278,9 @@ public final class RequestQueue<C, R> {
         pool.freeConnections.decrementAndGet();
         try {
             runBatch.accept(batch);
-        } catch (RuntimeException | Error e) {
+        } catch (LockBackendException e) {
+            batch.forEach(request -> request.batchFailed(e));
+        } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
             var failure = new LockBackendException(
                     Outcome.UNKNOWN, "a batch of requests to " + pool.place.get() + " failed", e);
             batch.forEach(request -> request.batchFailed(failure));

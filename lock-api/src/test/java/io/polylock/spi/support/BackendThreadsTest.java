@@ -86,6 +86,21 @@ class BackendThreadsTest {
     }
 
     @Test
+    void aPoolKeepsItsLimitBesideALargerOneOfTheSameJob() {
+        threads.pool("job", 8).execute(() -> {});
+        for (String name : List.of("first", "second")) {
+            threads.pool("job", 1).execute(() -> {
+                ran.add(name);
+                threads.await(new CompletableFuture<>(), SECOND);
+            });
+        }
+
+        clock.advance(Duration.ZERO);
+
+        assertThat(ran).containsExactly("first");
+    }
+
+    @Test
     void aScheduledTaskWaitsUntilItsPoolHasAThread() {
         AtomicInteger refusals = new AtomicInteger(3);
         Executor pool = task -> {

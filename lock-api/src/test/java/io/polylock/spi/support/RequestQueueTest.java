@@ -9,6 +9,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
 import io.polylock.memory.VirtualClock;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +46,35 @@ class RequestQueueTest {
         assertThat(replies).map(RequestQueueTest::outcome).containsExactly(Outcome.UNKNOWN, Outcome.NOT_APPLIED);
         assertThat(queue.call("next", threads.deadlineIn(LIMIT), alone -> alone.answered("alone")))
                 .isEqualTo("alone");
+    }
+
+    @Test
+    void aBatchThatThrowsARefusalKeepsItsOutcome() {
+        RequestQueue<String, String> queue = newQueue(1, batch -> {
+            throw new LockBackendException(Outcome.REFUSED, "wrong password");
+        });
+        List<CompletableFuture<String>> replies = fill(queue, 1);
+
+        senders.remove().run();
+
+        assertThat(replies).map(RequestQueueTest::outcome).containsExactly(Outcome.REFUSED);
+    }
+
+    @Test
+    void aCheckedExceptionOfAnotherLanguageEndsOnlyItsBatch() {
+        RequestQueue<String, String> queue =
+                newQueue(1, batch -> RequestQueueTest.<RuntimeException>throwUnchecked(new IOException("broken")));
+
+        for (int batch = 0; batch < 2; batch++) {
+            List<CompletableFuture<String>> replies = fill(queue, 1);
+            senders.remove().run();
+            assertThat(replies).map(RequestQueueTest::outcome).containsExactly(Outcome.NOT_APPLIED);
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <E extends Throwable> void throwUnchecked(Throwable failure) throws E {
+        throw (E) failure;
     }
 
     @Test
