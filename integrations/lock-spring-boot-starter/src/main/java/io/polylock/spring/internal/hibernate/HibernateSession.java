@@ -70,19 +70,7 @@ public record HibernateSession(SessionImplementor session) {
         if (transaction.getTransactionCoordinatorBuilder().isJta() || !transaction.isTransactionActive()) {
             return;
         }
-        FlushMode before = session.getHibernateFlushMode();
-        session.setHibernateFlushMode(FlushMode.MANUAL);
-        transaction.getLocalSynchronizations().registerSynchronization(new Synchronization() {
-            @Override
-            public void beforeCompletion() {
-                // A rollback does not call this method.
-            }
-
-            @Override
-            public void afterCompletion(int status) {
-                session.setHibernateFlushMode(before);
-            }
-        });
+        ManualFlush.untilCompletion(session);
     }
 
     public void refreshInTransaction(LockedCall call) {
@@ -91,5 +79,25 @@ public record HibernateSession(SessionImplementor session) {
 
     public void refresh(LockedCall call) {
         new EntityRefresh(session, call).runOutsideTransaction();
+    }
+
+    /** A class of its own, because the JVM also verifies the outer one in applications without the API of JTA. */
+    private record ManualFlush(SessionImplementor session, FlushMode before) implements Synchronization {
+
+        static void untilCompletion(SessionImplementor session) {
+            ManualFlush manual = new ManualFlush(session, session.getHibernateFlushMode());
+            session.setHibernateFlushMode(FlushMode.MANUAL);
+            session.getTransactionCoordinator().getLocalSynchronizations().registerSynchronization(manual);
+        }
+
+        @Override
+        public void beforeCompletion() {
+            // A rollback does not call this method.
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            session.setHibernateFlushMode(before);
+        }
     }
 }
