@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.config;
 
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.DefaultNettyHook;
+import org.redisson.client.NettyHook;
 import org.redisson.config.Config;
 
 /**
@@ -25,6 +30,7 @@ public final class OwnedRedissonClient implements AutoCloseable {
     private final ExecutorService threads =
             Executors.newCachedThreadPool(task -> DaemonThreads.create("polylock-redisson", task));
 
+    private final AtomicBoolean closed = new AtomicBoolean();
     private final RedissonClient client;
 
     public OwnedRedissonClient(Config config) {
@@ -32,6 +38,7 @@ public final class OwnedRedissonClient implements AutoCloseable {
         if (config.getNettyHook() instanceof DefaultNettyHook) { // not if the configuration file names another one
             config.setNettyHook(new HandshakeMonitor());
         }
+        config.setNettyHook(new LateChannels(config.getNettyHook(), closed));
         this.client = Redisson.create(config);
     }
 
@@ -41,7 +48,7 @@ public final class OwnedRedissonClient implements AutoCloseable {
 
     @Override
     public void close() {
-
+        closed.set(true);
         try {
             client.shutdown();
         } finally {
@@ -74,5 +81,22 @@ public final class OwnedRedissonClient implements AutoCloseable {
             }
         }
         return hasMainEnded;
+    }
+
+    /** Redisson may still reconnect after Netty has closed its channels for the shutdown. Such a connection would stay open for ever. */
+    record LateChannels(NettyHook next, AtomicBoolean closed) implements NettyHook {
+
+        @Override
+        public void afterBoostrapInitialization(Bootstrap bootstrap) {
+            next.afterBoostrapInitialization(bootstrap);
+        }
+
+        @Override
+        public void afterChannelInitialization(Channel channel) {
+            next.afterChannelInitialization(channel);
+            if (closed.get()) {
+                Future<?> unused = channel.close();
+            }
+        }
     }
 }
