@@ -30,6 +30,7 @@ public final class PostgresUrl implements DatabaseUrl {
             deadline -> Map.of("loginTimeout", Integer.toString(Math.max(1, deadline.remainingMillis() / 1_000))));
 
     private static final int DEFAULT_CONNECT_SECONDS = 2;
+    private static final int SILENT_SECONDS = 10;
     private static final int MAXIMUM_CONNECT_SECONDS = 600;
 
     private final JdbcUrl url;
@@ -75,9 +76,15 @@ public final class PostgresUrl implements DatabaseUrl {
             source.setPortNumbers(new int[] {Integer.parseInt(host.substring(port + 1))});
             source.setTargetServerType("any"); // the backend must see the standbys too
         }
+        int connect = seconds(PGProperty.CONNECT_TIMEOUT);
         // a host that is off must leave a part of the 2 s of a request to the next one
         setDefault(source, PGProperty.CONNECT_TIMEOUT, hosts().size() > 1 ? 1 : DEFAULT_CONNECT_SECONDS);
-        setDefault(source, PGProperty.LOGIN_TIMEOUT, Math.max(DEFAULT_CONNECT_SECONDS, connectSeconds()));
+        setDefault(source, PGProperty.LOGIN_TIMEOUT, Math.max(DEFAULT_CONNECT_SECONDS, connect));
+        // ends the thread of a login that the driver has given up; each statement sets its own limit
+        setDefault(
+                source,
+                PGProperty.SOCKET_TIMEOUT,
+                SILENT_SECONDS + Math.max(connect, seconds(PGProperty.LOGIN_TIMEOUT)));
         setDefault(source, PGProperty.CANCEL_SIGNAL_TIMEOUT, DEFAULT_CONNECT_SECONDS);
         setDefault(source, PGProperty.APPLICATION_NAME, "polylock");
         setDefault(source, PGProperty.TCP_KEEP_ALIVE, "true");
@@ -120,8 +127,8 @@ public final class PostgresUrl implements DatabaseUrl {
     }
 
     /** The timeout in the URL, or 0 if the URL has none. The value 0 in the URL means no limit and counts as the maximum. */
-    private int connectSeconds() {
-        return Optional.ofNullable(url.options().get(PGProperty.CONNECT_TIMEOUT.getName()))
+    private int seconds(PGProperty timeout) {
+        return Optional.ofNullable(url.options().get(timeout.getName()))
                 .filter(value -> value.matches("[0-9]{1,9}"))
                 .map(Integer::valueOf)
                 .map(seconds -> seconds == 0 ? MAXIMUM_CONNECT_SECONDS : Math.min(seconds, MAXIMUM_CONNECT_SECONDS))

@@ -75,19 +75,20 @@ class PostgresUrlTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'', 2, 2",
-        "?connectTimeout=20, 20, 20",
-        "?loginTimeout=20, 2, 20",
-        "?connectTimeout=3&loginTimeout=20, 3, 20",
-        "?connectTimeout=1&loginTimeout=1, 1, 1",
-        "?connectTimeout=0&loginTimeout=0, 0, 0"
+        "'', 2, 2, 10",
+        "?connectTimeout=20, 20, 20, 30",
+        "?loginTimeout=20, 2, 20, 30",
+        "?connectTimeout=3&loginTimeout=20, 3, 20, 30",
+        "?connectTimeout=1&loginTimeout=1&socketTimeout=0, 1, 1, 0",
+        "?connectTimeout=0&loginTimeout=0, 0, 0, 610"
     })
-    void timeoutsOfTheUrlApply(String options, int connect, int login) throws Exception {
+    void timeoutsOfTheUrlApply(String options, int connect, int login, int socket) throws Exception {
         PGSimpleDataSource connections = firstHost(read("jdbc:postgresql://db/shop" + options));
         new RetryingDataSource(connections::getConnection, opened -> opened, LockClock.system())
                 .setLoginTimeout(7); // HikariCP calls this
         assertThat(connections.getConnectTimeout()).isEqualTo(connect);
         assertThat(connections.getLoginTimeout()).isEqualTo(login);
+        assertThat(connections.getSocketTimeout()).isEqualTo(socket);
     }
 
     @Test
