@@ -33,6 +33,7 @@ import io.polylock.spi.QuorumMember;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -150,10 +151,18 @@ class RedisSentinelIT {
                     LIMIT,
                     () -> answered(() -> waiting.tryAcquire(fresh(NAME))) instanceof Acquisition.Contended
                             && listener.hadGap());
+            // each backend asks the sentinels by itself, and a release on the former master would signal nothing
+            until(LIMIT, () -> shareTheMaster(backend, waiting));
             contended(answered(() -> waiting.tryAcquire(fresh(NAME))));
             assertThat(answered(() -> backend.release(held))).isIn(Ownership.HELD, Ownership.ABSENT);
             assertThat(listener.awaitRelease()).isTrue();
         }
+    }
+
+    private static boolean shareTheMaster(LockBackend first, LockBackend second) {
+        String name = UUID.randomUUID().toString();
+        return answered(() -> first.tryAcquire(fresh(name))) instanceof Acquisition.Granted
+                && answered(() -> second.tryAcquire(fresh(name))) instanceof Acquisition.Contended;
     }
 
     /** It accepts writes as a master until a sentinel demotes it, and would grant locks that are held. */
