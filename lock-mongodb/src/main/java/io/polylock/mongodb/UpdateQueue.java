@@ -62,13 +62,9 @@ final class UpdateQueue {
 
     private void send(List<BatchedRequest<Update, LockDocument>> batch) {
         Deadline deadline = BatchedRequest.latestDeadline(batch);
-        try { // before the claim, after which a request that runs out of time has an unknown outcome
-            commands.requirePrimary(deadline);
-            prepare.accept(deadline);
-        } catch (LockBackendException e) {
-            batch.forEach(each -> each.batchFailed(e));
-            return;
-        }
+        // before the claim, after which a request that runs out of time has an unknown outcome
+        commands.requirePrimary(deadline);
+        prepare.accept(deadline);
         var claimed = batch.stream().filter(BatchedRequest::claim).toList();
         try {
             if (claimed.size() == 1) { // one command instead of a write and a read

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * The threads, the timer and the clock of one backend. The threads are daemons that start on demand, end when idle, and inherit nothing
- * from the application. A JVM that cannot start a thread causes a refusal instead of an {@link OutOfMemoryError}. Thread-safe.
+ * The threads, the timer and the clock of one backend. The threads are daemons that start on demand, end when idle, and inherit no
+ * thread-local and no context class loader from the application. A JVM that cannot start a thread causes a refusal instead of an {@link OutOfMemoryError}. Thread-safe.
  *
  * <p>The methods of a {@link Deadline} read the system clock, as a socket does. Code that uses {@link #deadlineIn} and {@link #remaining}
  * instead can be tested on a {@link io.polylock.memory.VirtualClock}.
@@ -116,7 +116,7 @@ public final class BackendThreads implements AutoCloseable {
 
     /**
      * Schedules the timeout of a request. It wakes no thread if it is cancelled in time. After {@link #close} it still runs, and a
-     * task that has not ended can still schedule one.
+     * task of a pool that has not ended can still schedule one.
      *
      * @param timeout must not block
      * @return empty if it will not run
@@ -142,7 +142,7 @@ public final class BackendThreads implements AutoCloseable {
     }
 
     /**
-     * Waits for the value of a future, or throws its exception. An interrupt does not end the wait, and stays set.
+     * Waits for the value of a future, which must not be null, or throws its unchecked exception. An interrupt does not end the wait, and stays set.
      *
      * @return empty if the time is over
      */

@@ -127,10 +127,13 @@ public final class RequestQueue<C, R> {
      * @param connections the most connections of the pool that the requests of this queue use at a time
      * @param bytes the approximate size of a request on the connection
      * @param runBatch {@linkplain BatchedRequest#claim claims} each request just before it writes it, and gives each a result. One
-     *     without a result waits for its deadline. If a sender's batch throws, its requests end by {@link BatchedRequest#batchFailed}
+     *     without a result waits for its deadline. If it throws, the requests end by {@link BatchedRequest#batchFailed}
      */
     public RequestQueue(
             Pool pool, int connections, ToIntFunction<C> bytes, Consumer<List<BatchedRequest<C, R>>> runBatch) {
+        if (connections < 1 || pool.mostSenders < 1) {
+            throw new IllegalArgumentException("a request queue needs at least one connection and one sender");
+        }
         this.pool = pool;
         this.connections = connections;
         this.bytes = bytes;
@@ -208,15 +211,15 @@ public final class RequestQueue<C, R> {
     }
 
     /**
-     * Runs requests in batches on the thread of the caller, past the queue. An exception of a batch reaches the caller, although earlier
-     * batches may have been applied.
+     * Runs requests in batches on the thread of the caller, past the queue. A {@link LockBackendException} ends only the
+     * requests of its batch. Any other exception reaches the caller, although earlier batches may have been applied.
      */
     public List<BatchedRequest<C, R>> runNow(List<C> contents, Deadline deadline) {
         List<BatchedRequest<C, R>> requests = contents.stream()
                 .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
                 .toList();
         for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
-            runBatch.accept(takeBatch(unsent, requests.size()));
+            run(takeBatch(unsent, requests.size()));
         }
         return requests;
     }
@@ -274,12 +277,18 @@ public final class RequestQueue<C, R> {
         }
     }
 
-    private void send(List<BatchedRequest<C, R>> batch) {
-        pool.freeConnections.decrementAndGet();
+    private void run(List<BatchedRequest<C, R>> batch) {
         try {
             runBatch.accept(batch);
         } catch (LockBackendException e) {
             batch.forEach(request -> request.batchFailed(e));
+        }
+    }
+
+    private void send(List<BatchedRequest<C, R>> batch) {
+        pool.freeConnections.decrementAndGet();
+        try {
+            run(batch);
         } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
             var failure = new LockBackendException(
                     Outcome.UNKNOWN, "a batch of requests to " + pool.place.get() + " failed", e);

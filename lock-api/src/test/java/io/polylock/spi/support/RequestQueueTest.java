@@ -61,6 +61,26 @@ class RequestQueueTest {
     }
 
     @Test
+    void aFailedBatchPastTheQueueKeepsTheResultsOfTheOthers() {
+        var queue = new RequestQueue<String, String>(pool(1), 1, content -> RequestQueue.MOST_BYTES, batch -> {
+            if (batch.get(0).content().equals("second")) {
+                throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
+            }
+            batch.get(0).answered("applied");
+        });
+
+        var requests = queue.runNow(List.of("first", "second"), threads.deadlineIn(LIMIT));
+
+        assertThat(requests.get(0).reply()).isEqualTo("applied");
+        assertThatThrownBy(requests.get(1)::reply).hasMessageContaining("no connection");
+    }
+
+    @Test
+    void aQueueThatCouldNeverSendIsRefused() {
+        assertThatThrownBy(() -> newQueue(0, batch -> {})).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
     void aCheckedExceptionOfAnotherLanguageEndsOnlyItsBatch() {
         RequestQueue<String, String> queue =
                 newQueue(1, batch -> RequestQueueTest.<RuntimeException>throwUnchecked(new IOException("broken")));

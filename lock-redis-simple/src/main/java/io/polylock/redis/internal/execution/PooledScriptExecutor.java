@@ -125,19 +125,15 @@ public final class PooledScriptExecutor implements NodeExecutor {
         return kind == QueueKind.ACQUIRE ? acquireQueue : holderQueue;
     }
 
-    /** Gives every request a result. */
+    /** Gives every request a result, or throws the failure of the whole batch. */
     private void runBatch(List<BatchedRequest<Script.Call, Object>> requests) {
         Deadline deadline = BatchedRequest.latestDeadline(requests);
+        requireTime(deadline);
+        ConnectionPool.acquire(turns, deadline, place());
         try {
-            requireTime(deadline);
-            ConnectionPool.acquire(turns, deadline, place());
-            try {
-                execute(requests, deadline);
-            } finally {
-                turns.release();
-            }
-        } catch (LockBackendException e) {
-            requests.forEach(request -> request.batchFailed(e));
+            execute(requests, deadline);
+        } finally {
+            turns.release();
         }
     }
 

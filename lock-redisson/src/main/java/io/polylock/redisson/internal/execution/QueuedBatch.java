@@ -44,15 +44,10 @@ final class QueuedBatch {
         this.acknowledgement = acknowledgement;
     }
 
-    /** Returns when every request has a result, or is being repeated on another thread. */
+    /** Returns when every request has a result, or is being repeated on another thread. Throws if the client cannot connect. */
     void run(List<BatchedRequest<Supplier<ScriptCall>, Object>> requests) {
         Deadline deadline = BatchedRequest.latestDeadline(requests);
-        try {
-            executor.connect(deadline);
-        } catch (LockBackendException e) {
-            requests.forEach(request -> request.batchFailed(e));
-            return;
-        }
+        executor.connect(deadline);
         // usually one group, except before the first connection and after a slot has moved
         Map<String, List<Member>> byMaster = new HashMap<>();
         for (BatchedRequest<Supplier<ScriptCall>, Object> request : requests) {
