@@ -122,7 +122,8 @@ public final class FaultProxy implements AutoCloseable {
 
     /** Resets all connections. Held requests and answers are lost. The client can open new connections. */
     public void cut() {
-        connections.forEach(each -> quietly(each::cut));
+        // A client may connect again before the loop ends, and that connection must stay open.
+        List.copyOf(connections).forEach(each -> quietly(each::cut));
     }
 
     /** Lets the store process the next request, and breaks its connection instead of delivering the answer. */
