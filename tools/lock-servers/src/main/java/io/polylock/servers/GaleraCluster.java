@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,8 +113,17 @@ public final class GaleraCluster implements MySqlCluster {
         return account.commandAsAccount(command);
     }
 
+    /** A node closes its clients' connections once, shortly after it has begun to accept them. */
     private static void awaitSynced(MySqlServer server) {
-        server.awaitStatus("wsrep_local_state_comment", "Synced");
+        Runnable await = () -> server.awaitStatus("wsrep_local_state_comment", "Synced");
+        try {
+            await.run();
+        } catch (IllegalStateException e) {
+            if (!(e.getCause() instanceof SQLException)) {
+                throw e;
+            }
+            await.run();
+        }
     }
 
     @Override
