@@ -648,7 +648,6 @@
       <properties>
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <skipToolTests>false</skipToolTests>
-        <test.jvm>-XX:+TieredCompilation</test.jvm>
         <!-- most of these tests wait for a failover -->
         <test.forks>2</test.forks>
         <groups>${test.wide}</groups>
