@@ -105,7 +105,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     public void release(RedisConnection connection) {
         keep(new Idle((DirectConnection) connection, Deadline.in(LONG_IDLE), Deadline.in(LONGEST_IDLE)));
         Idle oldest = idle.peekLast();
-        if (oldest != null && oldest.isTooOld() && idle.remove(oldest)) {
+        if (oldest != null && oldest.isTooOld() && take(oldest)) {
             oldest.connection.abort();
         }
         permits.release();
@@ -132,15 +132,14 @@ public final class DirectConnectionPool implements ConnectionPool {
         if (settings.tls().isEmpty() && Tls.isExpected(address, deadline)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    place()
-                            + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
+                    place + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
         }
     }
 
     /** Returns whether the connection for the next request is closed or too old, so that the server may have restarted. */
     public boolean hasLostContact() {
         Idle last = idle.peekFirst();
-        if (last == null || !last.isLongIdle() || !idle.remove(last)) {
+        if (last == null || !last.isLongIdle() || !take(last)) {
             return false;
         }
         if (last.isTooOld() || last.wasClosed()) {
@@ -149,6 +148,12 @@ public final class DirectConnectionPool implements ConnectionPool {
         }
         keep(last);
         return false;
+    }
+
+    /** Compares by identity, because JDK 17 keeps the class loader of the last record whose {@code equals} has been called. */
+    @SuppressWarnings("ReferenceEquality")
+    private boolean take(Idle wanted) {
+        return idle.removeIf(each -> each == wanted);
     }
 
     private void keep(Idle unused) {
@@ -160,7 +165,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     private void closeIdle(Predicate<Idle> selected) {
         for (Idle each : idle.toArray(Idle[]::new)) {
-            if (selected.test(each) && idle.remove(each)) {
+            if (selected.test(each) && take(each)) {
                 each.connection.abort();
             }
         }
@@ -195,7 +200,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         try {
             socket = DeadlineSocket.connect(address, deadline);
         } catch (IOException e) {
-            throw RedisErrors.noConnection(place(), e);
+            throw RedisErrors.noConnection(place, e);
         }
         try {
             Socket secured = settings.tls().isPresent() ? settings.tls().get().encrypt(socket, address) : socket;
@@ -208,7 +213,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         } catch (IOException | RuntimeException e) {
             BestEffort.quietly(socket::close);
             settings.tls().ifPresent(Tls::reload);
-            throw RedisErrors.noConnection(place(), e);
+            throw RedisErrors.noConnection(place, e);
         }
     }
 
