@@ -5,14 +5,11 @@ import io.polylock.redisson.internal.config.RedissonUrl;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
-import java.util.List;
-import java.util.concurrent.Future;
-import java.util.stream.IntStream;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 
-/** A client whose connections are all in use, by commands that wait for an element of an empty queue. */
-record ExhaustedPool(RedissonClient client, LockBackend backend, List<? extends Future<?>> pending)
+/** A client whose connections are all in use. */
+record ExhaustedPool(RedissonClient client, LockBackend backend, BlockedConnections blocked)
         implements FaultInjector.Pool {
 
     private static final int CONNECTIONS = 2;
@@ -22,18 +19,15 @@ record ExhaustedPool(RedissonClient client, LockBackend backend, List<? extends 
                 Redisson.create(RedissonUrl.parse(BackendUrl.parse(RedissonFixture.url(redis) + "?pool=" + CONNECTIONS))
                         .config());
         client.getKeys().count();
-        return new ExhaustedPool(
-                client,
-                RedissonLockBackend.of(client),
-                IntStream.range(0, CONNECTIONS)
-                        .mapToObj(
-                                i -> client.getBlockingQueue("empty-queue-" + i).takeAsync())
-                        .toList());
+        BlockedConnections blocked = new BlockedConnections(redis, CONNECTIONS);
+        ExhaustedPool pool = new ExhaustedPool(client, RedissonLockBackend.of(client), blocked);
+        blocked.block(client);
+        return pool;
     }
 
     @Override
     public void giveBack() {
-        pending.forEach(each -> each.cancel(true));
+        blocked.unblock();
     }
 
     @Override

@@ -12,7 +12,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -50,13 +49,14 @@ class NotSentIT {
     @Test
     void aRequestThatWaitsForAConnectionIsNotApplied() {
         granted(backend, fresh("warm"));
-        Future<?> blocking = client.getBlockingQueue("empty").takeAsync();
+        BlockedConnections blocked = new BlockedConnections(server.url(), 1);
+        blocked.block(client);
 
         for (int i = 0; i < 5; i++) {
             assertThat(failure(() -> backend.tryAcquire(request)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
         }
 
-        blocking.cancel(true);
+        blocked.unblock();
         granted(backend, fresh("wanted"));
     }
 

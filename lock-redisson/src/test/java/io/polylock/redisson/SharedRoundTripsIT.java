@@ -130,10 +130,9 @@ class SharedRoundTripsIT {
 
     @Test
     void aRequestWhoseBatchStillWaitsForAConnectionIsNeverApplied() {
-        List<Future<?>> blocking = new ArrayList<>();
+        BlockedConnections blocked = new BlockedConnections(server.url(), 2);
         List<CompletableFuture<Acquisition>> batch = batches.together(server, "occupier", () -> {
-            IntStream.range(0, 2)
-                    .forEach(i -> blocking.add(client.getBlockingQueue("empty").takeAsync()));
+            blocked.block(client);
             return List.of(
                     batches.acquire(fresh("hasty").withAnswerWithin(Duration.ofMillis(300))),
                     batches.acquire("patient"));
@@ -141,7 +140,7 @@ class SharedRoundTripsIT {
 
         assertThat(Batches.outcome(batch.get(0))).isEqualTo(Outcome.NOT_APPLIED);
 
-        blocking.forEach(each -> each.cancel(true));
+        blocked.unblock();
         token(batch.get(1).join());
         assertThat(redis.exists("hasty")).isFalse();
     }
