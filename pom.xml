@@ -124,16 +124,8 @@
     <!-- -DskipTests leaves out the integration tests too -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- the tests of the tools are compiled and run with -Pwide and -Pfull, or if they are selected by name -->
-    <skipToolTests>true</skipToolTests>
-    <!-- the tags that select the tests of the tools; empty for all of them -->
-    <test.tools/>
-    <!-- what -Pwide runs: clusters and sentinels, TLS, rights and misconfigured servers, searches through many schedules, the kit on wrong backends, and applications in several processes -->
-    <test.wide>topology | setup | search | mutants | applications</test.wide>
-    <!-- what -Pslow runs: the longest tests, and the rules of the kit that need a manager or processes, in real time -->
-    <test.slow>slow | ((manager-rule | process-rule) &amp; !virtual-time)</test.slow>
-    <!-- what takes minutes runs with -Pfull, what needs root with -Proot, what needs MariaDB or MySQL with -Pmysql, and MongoDB with -Pmongodb -->
-    <excludedGroups>full | root | mysql | mongodb | twenty-jvms | ${test.wide} | ${test.slow}</excludedGroups>
+    <!-- the tags that select tests: no suite, no installed server, and of the kit in real time only the rules for backends -->
+    <groups>none() | virtual-time | backend-rule &amp; !(failover | long | mysql | mongodb)</groups>
   </properties>
 
   <dependencyManagement>
@@ -295,28 +287,9 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-serial,-exports,-requires-automatic,-requires-transitive-automatic,-classfile</arg>
-              <arg>-Xdoclint:all,-missing</arg>
-              <arg>-Werror</arg>
               <!-- a fresh JVM would generate classes for each shape of concatenation -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:DefaultLocale:${locale.check} -Xep:StringCaseLocaleUsage:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
@@ -424,6 +397,11 @@
           </configuration>
         </plugin>
         <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+        </plugin>
+        <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
           <version>3.6.1</version>
@@ -448,15 +426,6 @@
             <detectJavaApiLink>false</detectJavaApiLink>
             <excludePackageNames>*.internal</excludePackageNames>
           </configuration>
-          <executions>
-            <execution>
-              <id>javadoc</id>
-              <phase>package</phase>
-              <goals>
-                <goal>jar</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -464,7 +433,6 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
         <!-- once for all modules: the formatter starts slowly -->
         <inherited>false</inherited>
         <configuration>
@@ -483,14 +451,6 @@
             </licenseHeader>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -612,7 +572,72 @@
 
   <profiles>
     <profile>
-      <!-- for .ci/release: Javadoc also for the published tools, and signatures -->
+      <!-- for the gate and the release: compiler warnings, Error Prone, NullAway, Javadoc and the format; each finding is an error -->
+      <id>lint</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>-Xlint:all,-processing,-serial,-exports,-requires-automatic,-requires-transitive-automatic,-classfile</arg>
+                  <arg>-Xdoclint:all,-missing</arg>
+                  <arg>-Werror</arg>
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:DefaultLocale:${locale.check} -Xep:StringCaseLocaleUsage:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </plugin>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-javadoc-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>javadoc</id>
+                  <phase>package</phase>
+                  <goals>
+                    <goal>jar</goal>
+                  </goals>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- for .ci/release, together with lint: Javadoc also for the published tools, and signatures -->
       <id>release</id>
       <build>
         <plugins>
@@ -643,54 +668,8 @@
       </build>
     </profile>
     <profile>
-      <!-- only the tests of the tools and those of test.wide -->
-      <id>wide</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <skipToolTests>false</skipToolTests>
-        <!-- most of these tests wait for a failover -->
-        <test.forks>2</test.forks>
-        <groups>${test.wide}</groups>
-        <excludedGroups>full | root | mysql | mongodb</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
-      <id>slow</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <groups>${test.slow}</groups>
-        <!-- the start of twenty JVMs stalls other tests, so .ci/run runs that rule alone -->
-        <excludedGroups>full | root | mysql | mongodb | twenty-jvms | ${test.wide}</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
-      <!-- everything except MariaDB, MySQL and MongoDB, also what takes minutes: the larger searches -->
-      <id>full</id>
-      <properties>
-        <skipToolTests>false</skipToolTests>
-        <excludedGroups>root | mysql | mongodb</excludedGroups>
-        <test.jvm>-XX:+TieredCompilation</test.jvm>
-        <test.seconds>7200</test.seconds>
-      </properties>
-    </profile>
-    <profile>
-      <!-- only what needs root on Linux: clients in networks of their own -->
-      <id>root</id>
-      <properties>
-        <groups>root</groups>
-        <excludedGroups>mysql | mongodb</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
-      <!-- only the tests on MariaDB or MySQL. The server and the drivers are under the GPL or LGPL, and stay in the scope test. -->
+      <!-- for the tests with the tag mysql. The server and the drivers are under the GPL or LGPL, and stay in the scope test. -->
       <id>mysql</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <skipToolTests>false</skipToolTests>
-        <groups>mysql</groups>
-        <test.tools>mysql</test.tools>
-        <excludedGroups>full | root | mongodb</excludedGroups>
-      </properties>
       <dependencies>
         <dependency>
           <!-- 149 MB: the programs of MariaDB, and no class -->
@@ -722,17 +701,6 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- only the tests that need an installed mongod -->
-      <id>mongodb</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <skipToolTests>false</skipToolTests>
-        <groups>mongodb</groups>
-        <test.tools>mongodb</test.tools>
-        <excludedGroups>full | root | mysql</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
       <id>mariadb-on-linux-intel</id>
       <activation>
         <os>
@@ -745,38 +713,8 @@
       </properties>
     </profile>
     <profile>
-      <!-- tests that need no server and take less than a minute; doclint still runs, but no Javadoc jar is built -->
-      <id>fast</id>
-      <properties>
-        <skipITs>true</skipITs>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-      </properties>
-    </profile>
-    <profile>
-      <id>selected-tests</id>
-      <activation>
-        <property>
-          <name>test</name>
-        </property>
-      </activation>
-      <properties>
-        <skipToolTests>false</skipToolTests>
-      </properties>
-    </profile>
-    <profile>
-      <id>selected-integration-tests</id>
-      <activation>
-        <property>
-          <name>it.test</name>
-        </property>
-      </activation>
-      <properties>
-        <skipToolTests>false</skipToolTests>
-      </properties>
-    </profile>
-    <profile>
-      <!-- only the tests of lock-redisson, which has the rest of this profile -->
-      <id>redisson-3</id>
+      <!-- only the tests of lock-redisson and the starter, which have the rest of this profile -->
+      <id>older-libraries</id>
       <properties>
         <skipTests>true</skipTests>
       </properties>

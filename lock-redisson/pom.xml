@@ -108,10 +108,9 @@
   <profiles>
     <profile>
       <!-- runs what was built against the newest Redisson on the older line -->
-      <id>redisson-3</id>
+      <id>older-libraries</id>
       <properties>
         <skipTests>false</skipTests>
-        <excludedGroups>full | root | mysql | mongodb | topology | manager-rule | process-rule</excludedGroups>
       </properties>
       <build>
         <plugins>
@@ -119,6 +118,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
+              <failIfNoTests>true</failIfNoTests>
               <reportsDirectory>${project.build.directory}/redisson-3-reports</reportsDirectory>
               <classpathDependencyExcludes>
                 <!-- of both lines, in versions of their own -->

@@ -71,14 +71,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- the searches of this module compute for minutes, so they use the optimising compiler -->
-      <id>wide</id>
-      <properties>
-        <test.jvm>-XX:+TieredCompilation</test.jvm>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -9,39 +9,6 @@ permissions:
   contents: read
 
 jobs:
-  long-tests:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 300
-    strategy:
-      fail-fast: false
-      matrix:
-        arguments:
-          - -Pfull
-          - -Predisson-3 -pl lock-redisson -am '-DexcludedGroups=full | topology'
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-          cache: maven
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server pgbouncer
-      - run: mvn -B -ntp verify ${{ matrix.arguments }}
-
-  mongodb:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-          cache: maven
-      - uses: mamba-org/setup-micromamba@v2
-      - run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge mongodb=8.3
-      - run: POLYLOCK_MONGODB_HOME="$RUNNER_TEMP/store" mvn -B -ntp verify -Pmongodb -Dgroups='mongodb & full' -DexcludedGroups=root -Dtest.seconds=7200
-
   # The test kit on the oldest supported stores, on Valkey, and in containers.
   stores:
     runs-on: ubuntu-24.04
@@ -63,7 +30,6 @@ jobs:
             tests: RedisLockBackendTckIT,JdbcLockBackendTckIT
           - setting: POLYLOCK_SERVERS=docker
             tests: MongoTckIT
-            profile: -Pmongodb
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -77,7 +43,7 @@ jobs:
         run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge tzdata '${{ matrix.package }}'
       - run: echo "${{ matrix.setting }}" >>"$GITHUB_ENV"
       - run: >-
-          mvn -B -ntp verify ${{ matrix.profile || '-DexcludedGroups=twenty-jvms' }}
+          mvn -B -ntp verify '-Dgroups=!twenty-jvms'
           -pl lock-redis-simple,lock-redisson,lock-jdbc,lock-mongodb -am
           -Dtest=none -Dit.test=${{ matrix.tests }}
           -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false

@@ -77,7 +77,7 @@
     </plugins>
   </build>
 
-  <!-- Only the builds of this repository need the profiles. Without them, all rules of the kit run. -->
+  <!-- Only the builds of this repository need the profile. Without it, all rules of the kit run. -->
   <profiles>
     <profile>
       <!-- the default build of this repository runs the rules for backends -->
@@ -88,48 +88,7 @@
         </file>
       </activation>
       <properties>
-        <excludedGroups>slow | manager-rule | process-rule</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
-      <id>slow</id>
-      <properties>
-        <groups>slow | manager-rule | process-rule</groups>
-        <excludedGroups>twenty-jvms</excludedGroups>
-      </properties>
-    </profile>
-    <profile>
-      <id>full</id>
-      <properties>
-        <excludedGroups/>
-      </properties>
-    </profile>
-    <profile>
-      <!-- the fast build of this repository leaves out what takes a minute -->
-      <id>fast</id>
-      <properties>
-        <skipTests>true</skipTests>
-      </properties>
-    </profile>
-    <profile>
-      <!-- the wide build of this repository does not repeat the tests of the default build -->
-      <id>wide</id>
-      <properties>
-        <skipTests>true</skipTests>
-      </properties>
-    </profile>
-    <profile>
-      <!-- this build of the repository runs only the tests on MariaDB or MySQL -->
-      <id>mysql</id>
-      <properties>
-        <skipTests>true</skipTests>
-      </properties>
-    </profile>
-    <profile>
-      <!-- the same for MongoDB -->
-      <id>mongodb</id>
-      <properties>
-        <skipTests>true</skipTests>
+        <groups>none() | backend-rule</groups>
       </properties>
     </profile>
   </profiles>

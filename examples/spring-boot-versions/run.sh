@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # Takes locks with each supported line of Spring Boot and the Jedis that it chooses: ./run.sh [VERSION...]
-# Wants the jars of Polylock: mvn package -DskipTests. Puts them into the local Maven repository, where a user's are.
+# Wants the jars of Polylock: mvn package -Dmaven.test.skip. Puts them into the local Maven repository, where a user's are.
 set -eu
 cd "$(dirname "$0")"
 root=../..

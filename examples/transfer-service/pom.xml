@@ -20,8 +20,8 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <java.version>17</java.version>
-    <skipITs>true</skipITs>
-    <excludedGroups>mysql</excludedGroups>
+    <!-- the tests start several processes, so they run only if -Dgroups selects their tags -->
+    <groups>none()</groups>
     <!-- jar on the platform on which the server runs; the type pom downloads no server -->
     <mariadb-server.type>pom</mariadb-server.type>
     <polylock.version>0.1.0-SNAPSHOT</polylock.version>
@@ -113,34 +113,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- the checks of this repository; an application does not need them -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <showWarnings>true</showWarnings>
-          <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
-          </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>2.42.0</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>0.14.3</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
-      <plugin>
         <!-- named here so that "mvn spotless:apply" works for the whole repository -->
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -151,25 +123,44 @@
 
   <profiles>
     <profile>
-      <!-- the wide build of this repository starts the three processes -->
-      <id>wide</id>
-      <properties>
-        <skipITs>false</skipITs>
-      </properties>
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- the checks of this repository; an application does not need them -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <showWarnings>true</showWarnings>
+              <compilerArgs>
+                <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>2.42.0</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>0.14.3</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
-      <id>full</id>
-      <properties>
-        <skipITs>false</skipITs>
-      </properties>
-    </profile>
-    <profile>
-      <!-- this build of the repository runs only the tests on MariaDB or MySQL -->
+      <!-- for the tests with the tag mysql -->
       <id>mysql</id>
       <properties>
-        <skipITs>false</skipITs>
-        <groups>mysql</groups>
-        <excludedGroups/>
         <mysql.version>9.7.0</mysql.version>
       </properties>
       <dependencies>

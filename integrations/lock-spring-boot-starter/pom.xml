@@ -25,11 +25,8 @@
     <mongodb.version>5.13.0</mongodb.version>
     <!-- the integration tests mostly wait for applications to start -->
     <test.forks>2</test.forks>
-    <!-- the profiles wide and full also run the unit tests on older lines of Spring Boot -->
+    <!-- the profile older-libraries runs the unit tests on older lines of Spring Boot -->
     <older-boot.phase>none</older-boot.phase>
-    <!-- the profile mongodb runs its tests on Spring Boot 3.5 too, which has other packages, properties and drivers -->
-    <boot-3.phase>${older-boot.phase}</boot-3.phase>
-    <boot-3.groups>any() | none()</boot-3.groups>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.5,)", "prefers": "${spring-boot.version}"}}
@@ -340,14 +337,15 @@
             <configuration>
               <reportNameSuffix>4.1</reportNameSuffix>
               <excludes>
-                <!-- Only the profile mongodb runs them, and this class path has no Spring Data MongoDB. -->
+                <!-- this class path has no Spring Data MongoDB -->
                 <exclude>**/Mongo*</exclude>
                 <!-- they run on the oldest and the newest line -->
                 <exclude>**/*CombinationsTest.java</exclude>
                 <!-- the default -->
                 <exclude>**/*$*</exclude>
               </excludes>
-              <groups>any() | none()</groups>
+              <skipTests>false</skipTests>
+              <failIfNoTests>true</failIfNoTests>
               <systemPropertyVariables>
                 <spring-boot.version>4.1.3</spring-boot.version>
               </systemPropertyVariables>
@@ -464,13 +462,14 @@
           </execution>
           <execution>
             <id>spring-boot-3.5</id>
-            <phase>${boot-3.phase}</phase>
+            <phase>${older-boot.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
               <reportNameSuffix>3.5</reportNameSuffix>
-              <groups>${boot-3.groups}</groups>
+              <skipTests>false</skipTests>
+              <failIfNoTests>true</failIfNoTests>
               <systemPropertyVariables>
                 <spring-boot.version>3.5.16</spring-boot.version>
                 <!-- it would replace the DataSource, because the tests have an R2DBC driver -->
@@ -626,22 +625,9 @@
 
   <profiles>
     <profile>
-      <id>wide</id>
+      <id>older-libraries</id>
       <properties>
         <older-boot.phase>test</older-boot.phase>
-      </properties>
-    </profile>
-    <profile>
-      <id>full</id>
-      <properties>
-        <older-boot.phase>test</older-boot.phase>
-      </properties>
-    </profile>
-    <profile>
-      <id>mongodb</id>
-      <properties>
-        <boot-3.phase>test</boot-3.phase>
-        <boot-3.groups>mongodb</boot-3.groups>
       </properties>
     </profile>
   </profiles>

@@ -18,10 +18,6 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups>${test.tools}</groups>
-    <test.forks>1</test.forks>
     <locale.check>OFF</locale.check>
     <!-- the versions that Spring Integration needs -->
     <spring.version>7.0.10</spring.version>

@@ -18,10 +18,6 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups>${test.tools}</groups>
-    <test.forks>1</test.forks>
     <!-- each demo starts a server and five JVMs -->
     <test.threads>2</test.threads>
     <locale.check>OFF</locale.check>

@@ -18,10 +18,6 @@
   <description>The command polylock that users install: runs programs under a lock, shows and releases locks, and initialises a quorum.</description>
 
   <properties>
-    <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups>${test.tools}</groups>
-    <test.forks>1</test.forks>
     <!-- each test starts JVMs -->
     <test.threads>3</test.threads>
     <locale.check>OFF</locale.check>

@@ -18,11 +18,6 @@
   <description>Starts real Redis, PostgreSQL, MariaDB, MySQL and MongoDB servers for tests, the demo and benchmarks, and breaks them on demand.</description>
 
   <properties>
-    <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups>${test.tools}</groups>
-    <!-- many forks, because the tests mostly wait for servers, and other modules are built after this one -->
-    <test.forks>4</test.forks>
     <gradle.phase>process-resources</gradle.phase>
     <!-- commons-codec has an old version that is a date, at which Gradle fails -->
     <gradle.dependencies>

@@ -18,10 +18,6 @@
   <description>The test kit as a command and as one jar, which tests the store at a URL.</description>
 
   <properties>
-    <!-- -Pwide runs the tests of a tool, also those without a tag -->
-    <maven.test.skip>${skipToolTests}</maven.test.skip>
-    <groups>${test.tools}</groups>
-    <test.forks>1</test.forks>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "io.polylock", "module": "lock-tck", "version": {"requires": "${project.version}"}},

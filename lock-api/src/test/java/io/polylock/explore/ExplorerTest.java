@@ -71,7 +71,7 @@ class ExplorerTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("search")
     void findsEveryOutcomeOfFaultsAlthoughItSkipsEquivalentSchedules() {
         assertSameOutcomes(Bounds.ALL_ORDERS.withFaults(1));
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Scenarios of the other exploration tests with wider bounds, which take minutes. */
-@Tag("full")
+@Tag("long")
 class LargeExplorationTest {
 
     @Test

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * Scenarios in which a lease is renewed, released or lost while another thread uses it or closes its manager. The invariants of
  * {@link ScenarioRun} must hold in every order of the steps.
  */
+@Tag("gate")
 class LeaseExplorationTest {
 
     static final LockOptions TTL_OF_A_MINUTE = NOT_RENEWED.withTtl(Duration.ofSeconds(60));

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The rules on capacity and isolation, for each kind of lease and each kind of call, on a store that is 10 ms away. */
-@Tag("slow")
+@Tag("gate")
 public class CapacityTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -85,7 +85,7 @@ class AsyncRequestsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void eachRequestEndsAtItsOwnDeadlineWithItsOwnOutcome() {
         redis.set("lock:taken", "another owner");
         try (LockBackend backend = open("?pool=2")) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Requests for which no thread waits, in a cluster. */
-@Tag("topology")
+@Tag("failover")
 class AsyncRequestsTopologyIT {
 
     private static final Duration LONG = Duration.ofSeconds(20);

@@ -132,7 +132,7 @@ class ClientOutcomesIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aRequestThatGetsItsConnectionTooLateDoesNothing() {
         CompletableFuture<Void> connectionIsFree = new CompletableFuture<>();
         connectionIsFree.completeOnTimeout(null, 5, TimeUnit.SECONDS);

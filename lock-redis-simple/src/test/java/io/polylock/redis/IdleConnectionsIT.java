@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 
-@Tag("slow")
+@Tag("gate")
 class IdleConnectionsIT {
 
     @Test

@@ -28,7 +28,7 @@ import redis.clients.jedis.params.ScanParams;
 import redis.clients.jedis.resps.ScanResult;
 
 /** The keys that unused locks leave on a server. */
-@Tag("full")
+@Tag("long")
 class LeftKeysIT {
 
     private static final int CYCLES = 1_000_000;

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Ten thousand leases of one manager on one Redis. Prints the remaining validity at each confirmed renewal, because it depends on
  * the machine.
  */
-@Tag("full")
+@Tag("long")
 class ManyLeasesIT {
 
     private static final int LEASES = 10_000;

@@ -38,7 +38,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** A running backend works again when a new one would. */
-@Tag("setup")
+@Tag("gate")
 class RecoveryIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

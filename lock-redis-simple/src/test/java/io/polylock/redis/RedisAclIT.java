@@ -39,7 +39,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The ACL rules that docs/backends/redis.md lists are sufficient, and each of them is necessary. */
-@Tag("setup")
+@Tag("gate")
 @SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class RedisAclIT {
 

@@ -44,7 +44,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The ACL rules that docs/backends/redis.md lists for a cluster are sufficient, and each of them is necessary. */
-@Tag("topology")
+@Tag("failover")
 class RedisClusterAclIT {
 
     private static final String NAME = "orders/42";

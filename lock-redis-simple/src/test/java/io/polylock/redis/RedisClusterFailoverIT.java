@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.Protocol.Command;
 
 /** Leases and waiting calls when a replica replaces a master of a cluster. */
-@Tag("topology")
+@Tag("failover")
 class RedisClusterFailoverIT {
 
     private static final String NAME = "orders/42";

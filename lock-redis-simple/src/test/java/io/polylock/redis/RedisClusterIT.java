@@ -69,7 +69,7 @@ import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.RedisClusterClient;
 
 /** A backend on a cluster while slots move and nodes fail. */
-@Tag("topology")
+@Tag("failover")
 class RedisClusterIT {
 
     private static final String NAME = "orders/42";

@@ -58,7 +58,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** Release signals on a cluster with both types of Pub/Sub, also while slots move and connections break. */
-@Tag("topology")
+@Tag("failover")
 class RedisClusterSignalsIT {
 
     private static final String NAME = "orders/42";

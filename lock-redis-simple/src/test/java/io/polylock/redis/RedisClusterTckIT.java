@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the conformance tests on a cluster of three masters. */
-@Tag("full")
+@Tag("failover")
 class RedisClusterTckIT extends LockBackendTck {
 
     private static RedisCluster cluster;

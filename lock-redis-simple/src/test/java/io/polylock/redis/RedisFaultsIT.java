@@ -50,7 +50,7 @@ import redis.clients.jedis.RedisClient;
 @EnumSource(
         value = ClientKind.class,
         names = {"URL", "POOLED_CLIENT"})
-@Tag("slow")
+@Tag("gate")
 class RedisFaultsIT {
 
     private static final String NAME = "orders/42";

@@ -48,7 +48,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** Release signals on a real server: which backend a release wakes, and the requests that this costs. */
-@Tag("slow")
+@Tag("gate")
 class RedisReleaseSignalsIT {
 
     private static final String NAME = "orders/42";

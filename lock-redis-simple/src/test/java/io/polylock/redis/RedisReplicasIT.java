@@ -53,7 +53,7 @@ import redis.clients.jedis.RedisSentinelClient;
 import redis.clients.jedis.providers.PooledConnectionProvider;
 
 /** Failovers with and without replicas that must acknowledge a grant. */
-@Tag("topology")
+@Tag("failover")
 class RedisReplicasIT {
 
     private static final String NAME = "orders/42";

@@ -50,7 +50,7 @@ import redis.clients.jedis.RedisSentinelClient;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Leases, waiting calls and connections when sentinels replace the master. */
-@Tag("topology")
+@Tag("failover")
 class RedisSentinelIT {
 
     private static final String NAME = "orders/42";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the conformance tests on a master with sentinels. */
-@Tag("full")
+@Tag("failover")
 class RedisSentinelTckIT extends LockBackendTck {
 
     private static RedisSentinels sentinels;

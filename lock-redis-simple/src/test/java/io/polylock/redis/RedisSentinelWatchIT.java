@@ -33,7 +33,7 @@ import redis.clients.jedis.Protocol.Command;
  * The sentinels name another master while the former one goes on accepting writes, as it does after a planned failover or when it
  * is cut off from them. The backend has only the documented rights at the sentinels.
  */
-@Tag("topology")
+@Tag("failover")
 class RedisSentinelWatchIT {
 
     private static final String NAME = "orders/42";

@@ -46,7 +46,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
 /** Requests that a server refuses or answers unexpectedly. None of them counts as granted or contended. */
-@Tag("setup")
+@Tag("gate")
 class RedisStatesIT {
 
     private static final String NAME = "orders/42";

@@ -25,7 +25,7 @@ import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.SslOptions;
 
 /** Runs the conformance tests with TLS, as a user with the ACL rules that docs/backends/redis.md lists. */
-@Tag("full")
+@Tag("failover")
 class RedisTlsAclTckIT extends LockBackendTck {
 
     private static final TestCertificates CERTIFICATES = TestCertificates.create();

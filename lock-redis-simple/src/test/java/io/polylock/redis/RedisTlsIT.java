@@ -54,7 +54,7 @@ import redis.clients.jedis.SslOptions;
 import redis.clients.jedis.providers.PooledConnectionProvider;
 
 /** Locks on a real server with TLS, and the messages after failed handshakes. */
-@Tag("setup")
+@Tag("gate")
 class RedisTlsIT {
 
     private static final String NAME = "orders/42";

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cluster of a running backend is down, and hosts of its URL belong to another cluster. */
-@Tag("topology")
+@Tag("failover")
 class ReplacedClusterIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

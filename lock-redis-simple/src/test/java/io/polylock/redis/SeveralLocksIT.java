@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Tag("gate")
 class SeveralLocksIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -129,7 +129,7 @@ class SharedConnectionsIT {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("gate")
     void ignoresUnreadRepliesOfTheApplication(ReturnedState state) {
         LockRequest held = fresh(NAME);
         token(other.tryAcquire(held));

@@ -124,7 +124,7 @@ class SharedRoundTripsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void theLateReplyToOneRequestReachesNoOther() {
         redis.set("lock:taken", "another owner");
         CompletionStage<Acquisition> occupier = occupy();

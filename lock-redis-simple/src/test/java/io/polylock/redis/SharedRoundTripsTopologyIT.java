@@ -27,7 +27,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.args.ClientPauseMode;
 
 /** Requests that share a round trip get their own replies behind sentinels, and in a cluster that redirects some of them. */
-@Tag("topology")
+@Tag("failover")
 class SharedRoundTripsTopologyIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -25,7 +25,7 @@ import redis.clients.jedis.Protocol.Command;
 import redis.clients.jedis.RedisClient;
 
 /** The detection of a broken subscriber connection that was not closed. */
-@Tag("slow")
+@Tag("gate")
 class SubscriberConnectionIT {
 
     private static final String CHANNEL = "polylock:test";

@@ -25,13 +25,13 @@ class WaitingIT {
     private static final String NAME = "orders/42";
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aHundredThreadsThatWaitThreeSecondsSendAtMostSixRequests() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(3))).hasSizeLessThanOrEqualTo(6);
     }
 
     @Test
-    @Tag("full")
+    @Tag("long")
     void aHundredThreadsThatWaitHalfAMinuteSendAtMostTwelveRequests() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(30))).hasSizeLessThanOrEqualTo(12);
     }

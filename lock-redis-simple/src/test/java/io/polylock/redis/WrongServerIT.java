@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** URLs that do not fit the server. The message of the first request names the URL to use. */
-@Tag("setup")
+@Tag("gate")
 class WrongServerIT {
 
     private static final String NAME = "orders/42";
@@ -75,7 +75,7 @@ class WrongServerIT {
     }
 
     @Test
-    @Tag("topology")
+    @Tag("failover")
     void reportsThatAServerIsANodeOfACluster() {
         try (RedisCluster cluster = RedisCluster.start(RedisServerOptions.DEFAULTS);
                 LockBackend backend = open(cluster.masters().get(0).url())) {

@@ -24,7 +24,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
 
 /** Errors of a cluster with replicas, on which each request is a batch of Redisson. */
-@Tag("topology")
+@Tag("failover")
 class ClusterErrorsIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

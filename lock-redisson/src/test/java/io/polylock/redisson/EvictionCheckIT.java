@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The log warns of a server that may evict locks. */
-@Tag("setup")
+@Tag("gate")
 @Timeout(60)
 class EvictionCheckIT {
 

@@ -27,7 +27,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
 
 /** While a slot migrates, its new locks get {@code TRYAGAIN}, and Redisson repeats their requests. */
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class MigratingSlotIT {
 

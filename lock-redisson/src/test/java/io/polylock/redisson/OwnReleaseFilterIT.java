@@ -94,7 +94,7 @@ class OwnReleaseFilterIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void anOwnReleaseIsASignalIfNoOtherManagerWaits() throws Exception {
         RecordingSignalListener own = new RecordingSignalListener();
         try (Subscription listening = RecordingSignalListener.watch(releasing, "alone", own)) {

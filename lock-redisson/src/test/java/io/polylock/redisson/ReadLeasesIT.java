@@ -179,7 +179,7 @@ class ReadLeasesIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aReplicaGivesNoAnswerAboutReaders() {
         LockRequest member = request();
         try (RedisServer replica = RedisServer.start();

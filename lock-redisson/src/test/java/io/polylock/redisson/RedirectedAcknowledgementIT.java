@@ -33,7 +33,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
 
 /** After a redirection two masters have answered {@code WAIT}. Only the one that ran the script counts. */
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class RedirectedAcknowledgementIT {
 

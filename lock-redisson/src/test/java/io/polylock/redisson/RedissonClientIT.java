@@ -135,7 +135,7 @@ class RedissonClientIT {
 
     /** A waiting RLock would wait until its time limit ends. */
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aWaitingCallFailsWithinASafetyPollAfterTheClientWasShutDown() throws Exception {
         ExecutorService thread = Executors.newSingleThreadExecutor();
         try (LockManager locks = LockManager.of(RedissonLockBackend.of(client))) {
@@ -157,13 +157,13 @@ class RedissonClientIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void usedNamesLeaveNothingBehind() throws Exception {
         useNames(5_000, 50);
     }
 
     @Test
-    @Tag("full")
+    @Tag("long")
     void aHundredThousandUsedNamesLeaveNothingBehind() throws Exception {
         useNames(100_000, 200);
     }

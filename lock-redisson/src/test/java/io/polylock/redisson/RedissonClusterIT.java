@@ -42,7 +42,7 @@ import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /** A Redis Cluster, where keys and release channels belong to slots. */
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class RedissonClusterIT {
 

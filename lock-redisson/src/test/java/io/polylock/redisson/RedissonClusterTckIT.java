@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.redisson.config.Config;
 
 /** Runs the test kit on a Redis Cluster of three masters. */
-@Tag("full")
+@Tag("failover")
 class RedissonClusterTckIT extends LockBackendTck {
 
     @TempDir

@@ -29,7 +29,7 @@ import org.redisson.config.Config;
 
 /** Messages for servers that do not match the URL, or do not permit the commands of a lock. */
 @Timeout(120)
-@Tag("setup")
+@Tag("gate")
 class RedissonMisconfigurationIT {
 
     /** Longer than a connection attempt, so that the attempt fails before the request. */

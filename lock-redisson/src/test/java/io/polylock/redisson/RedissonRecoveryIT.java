@@ -34,7 +34,7 @@ import redis.clients.jedis.args.ClientType;
 import redis.clients.jedis.params.ClientKillParams;
 
 /** A backend that is in use works again as soon as a new one would work. */
-@Tag("setup")
+@Tag("gate")
 @Timeout(60)
 class RedissonRecoveryIT {
 

@@ -38,7 +38,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
 
 /** A subscription that is slow, refused or over a limit affects neither requests nor other locks. */
-@Tag("setup")
+@Tag("gate")
 @Timeout(60)
 class RedissonReleaseSignalsIT {
 

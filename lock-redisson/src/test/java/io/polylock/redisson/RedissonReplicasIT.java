@@ -29,7 +29,7 @@ import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /** With {@code checkLockSyncedSlaves} a lease counts only after a replica has acknowledged it, as for an {@code RLock}. */
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class RedissonReplicasIT {
 

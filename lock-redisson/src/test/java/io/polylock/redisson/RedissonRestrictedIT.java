@@ -35,7 +35,7 @@ import org.redisson.connection.MasterSlaveEntry;
 
 /** The check {@code checkLockSyncedSlaves} on managed services that do not permit all commands. */
 @Timeout(120)
-@Tag("slow")
+@Tag("gate")
 class RedissonRestrictedIT {
 
     /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */

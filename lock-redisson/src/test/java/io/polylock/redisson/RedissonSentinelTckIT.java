@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.redisson.config.Config;
 
 /** Runs the test kit on a master with sentinels and a replica. */
-@Tag("full")
+@Tag("failover")
 class RedissonSentinelTckIT extends LockBackendTck {
 
     @TempDir

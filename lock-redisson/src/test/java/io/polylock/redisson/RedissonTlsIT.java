@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A URL with TLS, and the messages if a TLS connection fails. */
 @Timeout(60)
-@Tag("setup")
+@Tag("gate")
 class RedissonTlsIT {
 
     private static final String NAME = "orders/42";

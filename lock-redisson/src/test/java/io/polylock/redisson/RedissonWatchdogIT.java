@@ -29,7 +29,7 @@ import org.redisson.renewal.LockRenewalScheduler;
  * backend.
  */
 @Timeout(60)
-@Tag("slow")
+@Tag("gate")
 class RedissonWatchdogIT {
 
     /** The watchdog renews three times in this time. */

@@ -37,7 +37,7 @@ import redis.clients.jedis.Protocol;
 import redis.clients.jedis.exceptions.JedisBusyException;
 
 /** Requests that wait for a replica are batches of Redisson, which handles their scripts and errors in another way. */
-@Tag("setup")
+@Tag("gate")
 @Timeout(60)
 class ReplicaAcknowledgementIT {
 

@@ -31,7 +31,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
 
 /** The answer of a master without a replica counts only if the sentinels confirm that master. */
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class SentinelCheckIT {
 

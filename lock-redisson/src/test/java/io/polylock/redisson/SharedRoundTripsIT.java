@@ -114,7 +114,7 @@ class SharedRoundTripsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aWrittenRequestEndsAtItsOwnDeadlineAndItsReplyReachesNoOther() {
         List<CompletableFuture<Acquisition>> batch = withHeldReply(
                 () -> List.of(
@@ -164,7 +164,7 @@ class SharedRoundTripsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aBatchWithoutAnAnswerIsUnknownAndNotSentAgain() {
         List<CompletableFuture<Acquisition>> batch = withHeldReply(
                 () -> Stream.of("a", "b")

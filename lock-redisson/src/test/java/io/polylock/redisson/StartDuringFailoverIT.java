@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("topology")
+@Tag("failover")
 @Timeout(120)
 class StartDuringFailoverIT {
 

@@ -11,7 +11,7 @@ import io.polylock.spi.LockBackend;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("setup")
+@Tag("gate")
 class WritableReplicaIT {
 
     @Test

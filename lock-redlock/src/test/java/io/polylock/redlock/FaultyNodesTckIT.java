@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the test kit on a quorum of five Redis servers of which one or two have a permanent fault. */
-@Tag("full")
+@Tag("long")
 @ParameterizedClass
 @ValueSource(strings = {"1 dead", "1 hangs", "1 empty", "1 slow", "2 dead", "2 hangs", "2 empty", "2 slow"})
 class FaultyNodesTckIT extends LockBackendTck {

@@ -182,7 +182,7 @@ class FaultyNodesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void hangingNodesDoNotPreventProbesOfOtherNodes() {
         List<Duration> bounds = new CopyOnWriteArrayList<>();
         Interceptor hanging = (operation, bound) -> {
@@ -361,7 +361,7 @@ class FaultyNodesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aMissingAnswerThatIsNotNeededIsNoFailure() {
         interceptors.put(2, (operation, bound) -> {
             if (operation.equals("confirm")) {

@@ -32,6 +32,7 @@ import redis.clients.jedis.RedisClient;
  * root on Linux. The namespace has no name, so it ends with the client's process, and with it the virtual network link.
  */
 @Tag("root")
+@Tag("long")
 class NetworkPartitionIT {
 
     /** In a range that is reserved for network tests. */

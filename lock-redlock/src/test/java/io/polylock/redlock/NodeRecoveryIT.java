@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A quorum behind a firewall that drops the connections to all nodes. */
-@Tag("setup")
+@Tag("gate")
 class NodeRecoveryIT {
 
     @Test

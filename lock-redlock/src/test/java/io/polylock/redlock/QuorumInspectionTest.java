@@ -117,7 +117,7 @@ class QuorumInspectionTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void locksThatDoNotFitIntoTheTimeLimitComeOnLaterPages() {
         List<String> names =
                 IntStream.range(0, 60).mapToObj(i -> "a/0:;, ü" + i).toList();

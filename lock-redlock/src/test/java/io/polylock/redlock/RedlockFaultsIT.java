@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * A quorum of five Redis servers, some of which are killed, paused, restarted without data, slow, or disconnected from one
  * client.
  */
-@Tag("slow")
+@Tag("gate")
 class RedlockFaultsIT {
 
     /** A node that was down keeps its locks at most so long. */

@@ -15,11 +15,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Correct backends that are slow or unusual must pass, also on a machine that is not stalled. */
+@Tag("gate")
 class FalseAlarmsTest {
 
     private static void assertPasses(String rule, Stall stall, Mutant.BackendDefect variant) {

@@ -21,7 +21,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /** The proxy must cause connection faults for a protocol that it does not know. */
-@Tag("slow")
+@Tag("gate")
 class FaultProxyIT {
 
     private static final String PASSED = "passed";

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each mutant must fail the rule that is meant to detect its defect, by an assertion. */
-@Tag("mutants")
+@Tag("gate")
 class MutantsTest {
 
     /** Rules about input that is checked before an engine or a backend receives it, so that no mutant can break them. */

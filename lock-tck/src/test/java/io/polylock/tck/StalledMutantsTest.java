@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A busy machine must neither excuse a defect nor make a correct backend fail. */
-@Tag("mutants")
+@Tag("search")
 class StalledMutantsTest {
 
     /** Defects whose only effect is late background work, which a stall also causes. */

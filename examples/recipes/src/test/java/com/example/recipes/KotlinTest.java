@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The Kotlin compiler accepts the recipes in Kotlin without type arguments, and they work. */
-@Tag("slow")
+@Tag("gate")
 class KotlinTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);

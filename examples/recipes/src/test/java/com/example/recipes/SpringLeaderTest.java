@@ -16,7 +16,7 @@ import org.springframework.integration.support.leader.LockRegistryLeaderInitiato
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** Spring Integration elects one of two machines, and the other one after the first has lost its lock or stops. */
-@Tag("slow")
+@Tag("gate")
 class SpringLeaderTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

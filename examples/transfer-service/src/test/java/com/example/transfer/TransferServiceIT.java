@@ -23,11 +23,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Three processes of the application on one PostgreSQL server. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("tools")
 class TransferServiceIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -23,14 +23,14 @@ class PolylockLockProviderIT {
     }
 
     @TestFactory
-    @Tag("slow")
+    @Tag("gate")
     Stream<DynamicTest> endsLocksAsShedLockExpectsOnRedis() {
         RedisServer server = RedisServer.start();
         return ProviderRules.withExpiryOn(server.url()).onClose(server::close);
     }
 
     @TestFactory
-    @Tag("slow")
+    @Tag("gate")
     Stream<DynamicTest> endsLocksAsShedLockExpectsOnPostgres() {
         PostgresServer server = PostgresServer.start();
         return ProviderRules.withExpiryOn(server.url() + "&polylock.createTable=true")

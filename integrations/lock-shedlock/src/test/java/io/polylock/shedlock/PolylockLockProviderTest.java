@@ -54,7 +54,7 @@ class PolylockLockProviderTest {
     }
 
     @TestFactory
-    @Tag("slow")
+    @Tag("gate")
     Stream<DynamicTest> endsLocksAsShedLockExpects() {
         return ProviderRules.withExpiryOn("memory:shedlock");
     }

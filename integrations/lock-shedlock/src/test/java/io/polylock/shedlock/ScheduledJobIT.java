@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Three processes with the same scheduled jobs. */
 @Timeout(120)
-@Tag("applications")
+@Tag("tools")
 class ScheduledJobIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

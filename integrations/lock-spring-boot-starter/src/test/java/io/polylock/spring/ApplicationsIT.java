@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Several applications, each in a process of its own, with locks in Redis and data in PostgreSQL. */
-@Tag("applications")
+@Tag("tools")
 class ApplicationsIT {
 
     private static final Duration PATIENCE = Duration.ofSeconds(40);

@@ -65,7 +65,7 @@ class FenceTest {
     }
 
     @Test
-    @Tag("setup")
+    @Tag("gate")
     void onPostgreSql() throws SQLException {
         try (PostgresServer server = PostgresServer.start()) {
             check(server.url());

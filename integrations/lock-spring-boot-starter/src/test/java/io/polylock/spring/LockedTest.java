@@ -456,7 +456,7 @@ class LockedTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aRenewalFindsTheLossOfALock() {
         assertThatExceptionOfType(LeaseLostException.class)
                 .isThrownBy(() -> shop.shortLease(() -> {

@@ -113,7 +113,7 @@ class RedisConnectionsIT {
     }
 
     @Test
-    @Tag("setup")
+    @Tag("gate")
     @SuppressWarnings("deprecation") // Redisson 3.52 has these settings only for the server
     void theClientOfTheLocksHasTheTlsTheLoginAndTheNamesOfRedisson() throws MalformedURLException {
         TestCertificates certificates = TestCertificates.create();
@@ -142,7 +142,7 @@ class RedisConnectionsIT {
     }
 
     @Test
-    @Tag("setup")
+    @Tag("gate")
     void theClientOfTheLocksHasTheTopologyOfRedisson() {
         try (RedisSentinels sentinels = RedisSentinels.start(RedisServerOptions.DEFAULTS);
                 RedisCluster cluster = RedisCluster.start(RedisServerOptions.DEFAULTS)) {

@@ -34,7 +34,7 @@ import reactor.core.publisher.Mono;
 import redis.clients.jedis.DefaultRedisCredentials;
 
 /** An ACL user whose password changes while a lock is held. Named as a unit test, so that it runs on each version of Spring Boot. */
-@Tag("setup")
+@Tag("gate")
 @ExtendWith(OutputCaptureExtension.class)
 class RedisCredentialsTest {
 
@@ -91,7 +91,7 @@ class RedisCredentialsTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("failover")
     void usesTheProviderForEachNodeOfACluster(CapturedOutput output) {
         try (RedisCluster redis = RedisCluster.start(RedisServerOptions.DEFAULTS)) {
             var nodes = new RedisClusterConfiguration()

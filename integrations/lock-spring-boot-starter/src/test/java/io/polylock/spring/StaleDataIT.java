@@ -156,7 +156,7 @@ class StaleDataIT {
     }
 
     @Test
-    @Tag("setup")
+    @Tag("gate")
     void onPostgreSql() {
         try (PostgresServer server = PostgresServer.start()) {
             compare(server.url(), "auto-commit=true");

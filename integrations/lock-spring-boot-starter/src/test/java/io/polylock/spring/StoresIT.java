@@ -127,7 +127,7 @@ class StoresIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"lettuce", "jedis"})
-    @Tag("setup")
+    @Tag("gate")
     void usesTheServerOfABeanWithAnSslBundleAndAKeyPrefix(String client) {
         TestCertificates certificates = TestCertificates.create();
         try (RedisServer redis = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(certificates))) {

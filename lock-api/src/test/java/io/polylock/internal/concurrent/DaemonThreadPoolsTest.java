@@ -64,7 +64,7 @@ class DaemonThreadPoolsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void allPoolsTogetherHaveOneSecondToFinish() throws Exception {
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
         CountDownLatch started = new CountDownLatch(2);

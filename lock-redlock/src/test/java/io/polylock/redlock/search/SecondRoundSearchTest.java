@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Searches the fencing tokens of an attempt that confirms a second token from other votes. The package documentation describes the search.
  */
-@Tag("full")
+@Tag("long")
 class SecondRoundSearchTest {
 
     @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Searches all orders of messages and faults for a violation of the rules of fencing tokens. The package documentation
- * describes the search. {@code -Pfast} runs only two small searches, and {@code -Pfull} adds the large ones.
+ * describes the search. The default build runs two small searches, and the suite {@code search} the others.
  */
 class TokenSearchTest {
 
@@ -74,13 +74,13 @@ class TokenSearchTest {
         }
 
         @Test
-        @Tag("full")
+        @Tag("search")
         void whenTheLocksAreHandedOverOnSkewedClocksAndANodeRestartsEmpty() {
             holds(SKEWED.withHandOver().withRepeatedRequests(1).withRestarts(1).withTime(1, QUARANTINE));
         }
 
         @Test
-        @Tag("full")
+        @Tag("search")
         void whenCountersAreLostThatTheClockHasPassed() {
             holds(SKEWED.withTime(1, Duration.ofSeconds(1)).withCounterLoss(CounterLoss.CLOCK_HAS_PASSED_THE_TOKEN));
         }
@@ -98,7 +98,7 @@ class TokenSearchTest {
         }
 
         @Test
-        @Tag("full")
+        @Tag("search")
         void whenANodeRestartsEmptyAndCountsOnClocksBeyondMaxSkew() {
             holds(Scenario.allRules()
                     .withClocks(Duration.ZERO, Duration.ZERO, BEYOND_SKEW)
@@ -107,13 +107,13 @@ class TokenSearchTest {
         }
 
         @Test
-        @Tag("full")
+        @Tag("search")
         void whenANodeRestartsEmptyAndRequestsArriveTwice() {
             holds(SKEWED.withRestarts(1).withRepeatedRequests(1));
         }
 
         @Test
-        @Tag("full")
+        @Tag("search")
         void whenANodeRestartsEmptyAndCountsOnSkewedClocks() {
             holds(SKEWED.withRestarts(1).withTime(1, QUARANTINE));
         }
@@ -206,7 +206,7 @@ class TokenSearchTest {
          * 0 and 1 confirm the number for A. Node 2 confirms it for B.
          */
         @Test
-        @Tag("full")
+        @Tag("search")
         void ifANodeConfirmsInAnotherIncarnationThanItGrantedIn() {
             breaks(SKEWED.withRestarts(1).withRepeatedRequests(1).without(SearchedNode.Rule.SAME_INCARNATION));
         }
@@ -216,7 +216,7 @@ class TokenSearchTest {
          * memory grows old enough to count. B succeeds on 0 and 1 with a token of 61 s, which is smaller.
          */
         @Test
-        @Tag("full")
+        @Tag("search")
         void ifATokenFarAheadOfTheClockIsConfirmed() {
             breaks(Scenario.allRules()
                     .withClocks(Duration.ZERO, Duration.ZERO, FAR_BEYOND_SKEW)

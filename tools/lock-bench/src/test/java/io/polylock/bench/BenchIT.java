@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs every candidate and every workload briefly, so that the benchmark keeps working. */
+@Tag("tools")
 class BenchIT {
 
     @ParameterizedTest

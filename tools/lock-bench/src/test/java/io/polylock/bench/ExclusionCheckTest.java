@@ -4,8 +4,10 @@ package io.polylock.bench;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("tools")
 class ExclusionCheckTest {
 
     @Test

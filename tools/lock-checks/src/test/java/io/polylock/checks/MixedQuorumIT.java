@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A quorum of two Redis servers and a PostgreSQL server. */
 @Timeout(120)
-@Tag("topology")
+@Tag("failover")
 class MixedQuorumIT {
 
     private static final Duration TTL = Duration.ofSeconds(3);

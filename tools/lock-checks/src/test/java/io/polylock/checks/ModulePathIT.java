@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts an application on the module path. Its JVM loads only modules that the Polylock modules require, also for
  * client libraries without a module descriptor.
  */
-@Tag("applications")
+@Tag("tools")
 class ModulePathIT {
 
     private static final String APPLICATION =

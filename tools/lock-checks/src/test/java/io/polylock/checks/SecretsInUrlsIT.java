@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Tries typical mistakes in the URLs of all backends, and checks that no message shows the password. */
-@Tag("slow")
+@Tag("gate")
 class SecretsInUrlsIT {
 
     private static final String SECRET = "hunter2secret";

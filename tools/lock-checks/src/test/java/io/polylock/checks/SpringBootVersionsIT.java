@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The jar of this build with the Jedis that each Spring Boot version selects. Needs Maven, and network access the first time. */
-@Tag("applications")
+@Tag("versions")
 class SpringBootVersionsIT {
 
     private static final Path SCRIPT =

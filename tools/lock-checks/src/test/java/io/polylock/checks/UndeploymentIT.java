@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
  * starts a shared thread of the JDK leaves its class loader there.
  */
 @Timeout(180)
-@Tag("applications")
+@Tag("tools")
 class UndeploymentIT {
 
     @Test
@@ -50,7 +50,6 @@ class UndeploymentIT {
     }
 
     @Test
-    @Tag("full")
     void afterLocksOnSentinelAndCluster() throws Exception {
         try (RedisSentinels sentinels = RedisSentinels.start(RedisServerOptions.DEFAULTS);
                 RedisCluster cluster = RedisCluster.start(RedisServerOptions.DEFAULTS)) {

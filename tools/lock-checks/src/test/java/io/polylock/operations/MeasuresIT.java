@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shows that each measure of a trial notices a faulty backend, on a real Redis server that the procedure leaves alone. */
-@Tag("full")
+@Tag("failover")
 @Execution(ExecutionMode.CONCURRENT)
 class MeasuresIT {
 

@@ -15,10 +15,10 @@ final class MongoRows {
     private MongoRows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.concat(ofTheGate(), outsideTheGate());
+        return Stream.concat(shortRows(), longRows());
     }
 
-    static Stream<Row<?>> ofTheGate() {
+    static Stream<Row<?>> shortRows() {
         String setup = "MongoDB";
         Supplier<MongoDeployment> servers = () -> new MongoDeployment("", Traffic.LIGHT);
         return Stream.of(
@@ -41,7 +41,7 @@ final class MongoRows {
                         .alone());
     }
 
-    static Stream<Row<?>> outsideTheGate() {
+    static Stream<Row<?>> longRows() {
         Supplier<MongoClusterDeployment> cluster =
                 () -> new MongoClusterDeployment(MongoCluster.startWithReplicatedShard());
         return Stream.of(

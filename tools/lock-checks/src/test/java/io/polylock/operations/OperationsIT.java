@@ -8,43 +8,40 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Runs the rows of the gate. {@code -Dpolylock.operations=TEXT} selects those whose name matches this regular expression. */
+/** Runs the short rows. {@code -Dpolylock.operations=TEXT} selects those whose name matches this regular expression. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("failover")
 class OperationsIT {
 
     @TestFactory
-    @Tag("full")
     Stream<DynamicTest> redisAndPostgresql() {
-        return Row.tests(Stream.of(Rows.sentinel(), Rows.cluster(), QuorumRows.ofTheGate(), SqlRows.postgresql())
+        return Row.tests(Stream.of(Rows.sentinel(), Rows.cluster(), QuorumRows.shortRows(), SqlRows.postgresql())
                 .flatMap(rows -> rows));
     }
 
     @TestFactory
-    @Tag("full")
     @Tag("mysql")
     Stream<DynamicTest> mySql() {
         return Row.tests(SqlRows.mySql());
     }
 
     @TestFactory
-    @Tag("full")
     @Tag("mysql")
     @Tag("galera")
     Stream<DynamicTest> galera() {
-        return Row.tests(SqlRows.galeraOfTheGate());
+        return Row.tests(SqlRows.shortGaleraRows());
     }
 
     @TestFactory
-    @Tag("full")
     @Tag("mysql")
     @Tag("group-replication")
     Stream<DynamicTest> groupReplication() {
-        return Row.tests(SqlRows.groupOfTheGate());
+        return Row.tests(SqlRows.shortGroupRows());
     }
 
     @TestFactory
     @Tag("mongodb")
     Stream<DynamicTest> mongoDb() {
-        return Row.tests(MongoRows.ofTheGate());
+        return Row.tests(MongoRows.shortRows());
     }
 }

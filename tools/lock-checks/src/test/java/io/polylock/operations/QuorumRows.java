@@ -41,15 +41,15 @@ final class QuorumRows {
                 .flatMap(procedure -> Stream.of(procedure.on(3), procedure.on(5)));
     }
 
-    static Stream<Row<?>> ofTheGate() {
+    static Stream<Row<?>> shortRows() {
         return Stream.of(RESTART_EMPTY.withShortTtlOn(3), RESTART.on(3), KILLED.on(3), HANGS.on(5), REFUSES.on(3));
     }
 
     /** The longest rows come first. */
-    static Stream<Row<?>> outsideTheGate() {
-        List<String> ofTheGate = ofTheGate().map(Row::toString).toList();
+    static Stream<Row<?>> longRows() {
+        List<String> shortRows = shortRows().map(Row::toString).toList();
         List<Row<?>> rows = new ArrayList<>(
-                all().filter(row -> !ofTheGate.contains(row.toString())).toList());
+                all().filter(row -> !shortRows.contains(row.toString())).toList());
         Collections.reverse(rows);
         return rows.stream();
     }

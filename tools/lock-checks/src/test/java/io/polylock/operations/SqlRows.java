@@ -22,13 +22,7 @@ final class SqlRows {
     private SqlRows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.of(
-                        postgresql(),
-                        mySql(),
-                        galeraOfTheGate(),
-                        galeraOutsideTheGate(),
-                        groupOfTheGate(),
-                        groupOutsideTheGate())
+        return Stream.of(postgresql(), mySql(), shortGaleraRows(), longGaleraRows(), shortGroupRows(), longGroupRows())
                 .flatMap(rows -> rows);
     }
 
@@ -77,7 +71,7 @@ final class SqlRows {
                         .alone());
     }
 
-    static Stream<Row<?>> galeraOfTheGate() {
+    static Stream<Row<?>> shortGaleraRows() {
         return Stream.of(new Row<>(
                         GALERA,
                         "node in use cut off",
@@ -87,7 +81,7 @@ final class SqlRows {
                 .alone());
     }
 
-    static Stream<Row<?>> galeraOutsideTheGate() {
+    static Stream<Row<?>> longGaleraRows() {
         return Stream.of(new Row<>(
                         GALERA,
                         "rolling restart",
@@ -97,7 +91,7 @@ final class SqlRows {
                 .alone());
     }
 
-    static Stream<Row<?>> groupOfTheGate() {
+    static Stream<Row<?>> shortGroupRows() {
         return Stream.of(new Row<>(
                         GROUP,
                         "`group_replication_set_as_primary`",
@@ -108,7 +102,7 @@ final class SqlRows {
     }
 
     /** With default timeouts, a group needs more than 20 s to replace a primary. Leases with the default TTL may not survive that. */
-    static Stream<Row<?>> groupOutsideTheGate() {
+    static Stream<Row<?>> longGroupRows() {
         String setup = GROUP + ", TTL of 60 s";
         Supplier<GroupDeployment> servers =
                 () -> new GroupDeployment(new Traffic(Duration.ofSeconds(60), Traffic.LIGHT.slowdown()));

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Permits that are released together all signal the manager that waits longest. It needs only one of them, so its backend must pass
  * the other signals on.
  */
-@Tag("full")
+@Tag("failover")
 class PermitSignalsIT {
 
     private static final int PERMITS = 3;

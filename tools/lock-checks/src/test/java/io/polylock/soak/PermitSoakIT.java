@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Lets processes compete for permits and stand for election, while they are killed, suspended and shut down. The properties are
  * those of {@link SoakIT}.
  */
+@Tag("failover")
 class PermitSoakIT {
 
     private static final int WORKERS = 3;
@@ -50,31 +51,26 @@ class PermitSoakIT {
     }
 
     @Test
-    @Tag("full")
     void oneRedis() {
         soak(SoakStore::redis);
     }
 
     @Test
-    @Tag("full")
     void redisson() {
         soak(SoakStore::redisson);
     }
 
     @Test
-    @Tag("full")
     void aQuorumOfRedisServers() {
         soak(SoakStore::quorum);
     }
 
     @Test
-    @Tag("full")
     void postgresql() {
         soak(SoakStore::postgres);
     }
 
     @Test
-    @Tag("full")
     @Tag("mysql")
     void mySql() {
         soak(SoakStore::mySql);
@@ -87,7 +83,6 @@ class PermitSoakIT {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @CsvSource({"SHORT_TTL, two held the lock at the same time", "FALLING_TOKENS, a later grant has a smaller token"})
     void aFaultyBackendFails(Defect faulty, String finding) {
         defect = faulty;

@@ -14,43 +14,38 @@ import org.junit.jupiter.api.Test;
  * -Dpolylock.soak.seed} repeats a plan. Each process has three threads for every four locks, so {@code -Dpolylock.soak.locks=16
  * -Dpolylock.soak.pool=2} gives it more threads than connections. Two readers and a writer of each process use a further lock.
  */
+@Tag("failover")
 class SoakIT {
 
     static final Duration LENGTH = Duration.ofSeconds(Long.getLong("polylock.soak.seconds", 60));
     static final long SEED = Long.getLong("polylock.soak.seed", new Random().nextInt(1_000_000));
 
     @Test
-    @Tag("full")
     void oneRedis() throws Exception {
         soak(SoakStore::redis);
     }
 
     @Test
-    @Tag("full")
     void aRedisWithAReplicaBehindSentinels() throws Exception {
         soak(SoakStore::sentinels);
     }
 
     @Test
-    @Tag("full")
     void redisson() throws Exception {
         soak(SoakStore::redisson);
     }
 
     @Test
-    @Tag("full")
     void aQuorumOfRedisServers() throws Exception {
         soak(SoakStore::quorum);
     }
 
     @Test
-    @Tag("full")
     void postgresql() throws Exception {
         soak(SoakStore::postgres);
     }
 
     @Test
-    @Tag("full")
     @Tag("mysql")
     void mySql() throws Exception {
         soak(SoakStore::mySql);

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Tag("slow")
+@Tag("gate")
 class SoakResultIT {
 
     private static final List<String> LOCKS = List.of("one", "other");

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import java.io.PrintWriter;
 import java.io.Writer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Checks the commands and options of the first version, because scripts use them. */
+@Tag("tools")
 class CommandNamesTest {
 
     @ParameterizedTest

@@ -8,8 +8,10 @@ import java.nio.file.Files;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("tools")
 class DemoFilesTest {
 
     private DemoFiles files;

@@ -7,8 +7,10 @@ import io.polylock.cli.WorkerEvent.Kind;
 import io.polylock.tck.history.Hold;
 import java.util.List;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("tools")
 class DemoHistoryTest {
 
     private final DemoHistory history = new DemoHistory();

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
-@Tag("applications")
+@Tag("tools")
 @Timeout(60)
 class DemoIT {
 
@@ -66,7 +66,6 @@ class DemoIT {
 
     @Test
     @Tag("mongodb")
-    @Tag("full")
     void theDemoStartsAnInstalledMongoDb() throws Exception {
         noHoldsOverlapWhenAWorkerIsKilledAndAnotherPausedAndNothingIsLeft(DemoStore.MONGODB);
     }

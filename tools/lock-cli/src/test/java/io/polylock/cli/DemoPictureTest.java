@@ -9,12 +9,14 @@ import io.polylock.cli.WorkerEvent.Kind;
 import java.io.StringReader;
 import java.util.Locale;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.xml.sax.InputSource;
 
 /** The histories last 6.4 s, so that 10 ms are one pixel. The axis begins at x = 90. */
 @Isolated("changes the default locale")
+@Tag("tools")
 class DemoPictureTest {
 
     private final DemoHistory history = new DemoHistory();

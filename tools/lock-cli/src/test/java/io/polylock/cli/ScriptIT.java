@@ -8,12 +8,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks the environment variables of the polylock script. Runs it with a fake Java and a fake Maven that only print.
  */
+@Tag("tools")
 class ScriptIT {
 
     @TempDir

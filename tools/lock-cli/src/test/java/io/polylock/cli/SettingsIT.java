@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the system properties and environment variables of the first version in a new JVM. */
+@Tag("tools")
 class SettingsIT {
 
     private static final String ESCAPE = "\033";

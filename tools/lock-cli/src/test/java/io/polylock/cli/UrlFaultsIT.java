@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs rules that break connections or shift clocks against a server that is known only by its URL. */
+@Tag("tools")
 class UrlFaultsIT {
 
     private static final String PASSED = "Conforms in the rules that ran.\n";

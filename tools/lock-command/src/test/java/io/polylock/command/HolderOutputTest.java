@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Help.Ansi;
 
 /** The output of {@code polylock ls}. */
+@Tag("tools")
 class HolderOutputTest {
 
     private static final Holder OURS = new Holder(

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What happens to a command whose lock is lost, and what operators see of it, on each store. */
 @Execution(CONCURRENT)
-@Tag("applications")
+@Tag("tools")
 class LockLossIT {
 
     private static final Duration TTL = Duration.ofSeconds(10);

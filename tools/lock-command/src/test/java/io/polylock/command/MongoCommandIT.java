@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the installed command on MongoDB. One test has all steps, because a server takes seconds to start. */
 @Tag("mongodb")
+@Tag("tools")
 class MongoCommandIT {
 
     private static final String PASSWORD = "hush-hush";

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the messages of a new installation until it works on MySQL or MariaDB. */
 @Tag("mysql")
+@Tag("tools")
 class MySqlCommandIT {
 
     @TempDir

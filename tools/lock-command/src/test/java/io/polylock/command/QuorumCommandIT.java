@@ -7,9 +7,11 @@ import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.RedisServer;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
+@Tag("tools")
 class QuorumCommandIT {
 
     @Test

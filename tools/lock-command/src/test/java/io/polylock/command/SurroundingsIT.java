@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs a probe program directly and under {@code polylock run}, and compares what it sees. */
 @Execution(CONCURRENT)
 @EnabledOnOs(OS.LINUX)
+@Tag("tools")
 class SurroundingsIT {
 
     private static final RedisServer SERVER = RedisServer.start();

@@ -31,12 +31,14 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.opentest4j.TestAbortedException;
 
 /** Checks the effect of each fault on the store, and that healing ends it. */
+@Tag("tools")
 class PostgresFaultsIT {
 
     private static final int SILENCE_MILLIS = 200;

@@ -16,12 +16,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 import org.postgresql.PGStatement;
 
 /** Checks how a {@link ServerProxy} classifies the requests of the PostgreSQL driver. */
+@Tag("tools")
 class PostgresProxyIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(10);

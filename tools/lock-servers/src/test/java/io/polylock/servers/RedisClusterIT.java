@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-@Tag("topology")
+@Tag("tools")
 class RedisClusterIT {
 
     private static final String KEY = "{orders}42";

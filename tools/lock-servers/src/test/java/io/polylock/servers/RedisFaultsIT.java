@@ -29,6 +29,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ import org.opentest4j.TestAbortedException;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Checks the effect of each fault on the store, and that healing ends it. */
+@Tag("tools")
 class RedisFaultsIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(10);

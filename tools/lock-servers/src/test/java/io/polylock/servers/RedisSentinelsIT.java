@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("topology")
+@Tag("tools")
 class RedisSentinelsIT {
 
     @Test

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In this test, the value of each setting is its own name. */
+@Tag("tools")
 class SettingTest {
 
     private static final List<String> VARIABLES = List.of(

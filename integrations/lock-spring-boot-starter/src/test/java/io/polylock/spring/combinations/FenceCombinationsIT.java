@@ -11,7 +11,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
  * The blocking combinations on PostgreSQL with the fence. No call may be refused or wait for its own thread, and a write in a transaction
  * needs a locked row of the fence in its database, unless the starter has warned.
  */
-@Tag("setup")
+@Tag("gate")
 class FenceCombinationsIT {
 
     @Test

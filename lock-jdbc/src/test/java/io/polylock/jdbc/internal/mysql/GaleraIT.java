@@ -46,6 +46,7 @@ import org.junit.jupiter.api.TestInstance;
 @Tag("mysql")
 @Tag("galera")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("failover")
 class GaleraIT {
 
     private static final Duration USUAL_LIMIT = Duration.ofSeconds(2);

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Requests whose callers no longer wait for the answer leave no busy process on the server. */
-@Tag("slow")
+@Tag("gate")
 class AbandonedRequestsIT {
 
     private static final int POOL = 4;

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The backend around a failover. Each test has its own server, because it changes the settings. */
-@Tag("slow")
+@Tag("gate")
 class FailoverIT {
 
     private static final Duration WAIT = Duration.ofSeconds(30);

@@ -54,7 +54,7 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Locks work with every setting of an application's pool, and do not change the pool. */
-@Tag("slow")
+@Tag("gate")
 class ForeignDataSourcesIT {
 
     private static final String NAME = "orders/42";

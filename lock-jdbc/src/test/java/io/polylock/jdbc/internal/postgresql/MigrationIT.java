@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hand-written lock code and Polylock exclude each other on one table, by the SQL of {@code docs/migrating-a-lock-table.md}. */
-@Tag("slow")
+@Tag("gate")
 class MigrationIT {
 
     private static final Pattern SQL = Pattern.compile("```sql\n(.*?)```", Pattern.DOTALL);

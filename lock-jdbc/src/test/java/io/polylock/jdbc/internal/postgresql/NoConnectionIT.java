@@ -54,7 +54,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
 /** The error of a request that got no connection says why. */
-@Tag("setup")
+@Tag("gate")
 class NoConnectionIT {
 
     private static final String UNREACHABLE = "jdbc:postgresql://127.0.0.1:1/shop?user=me";

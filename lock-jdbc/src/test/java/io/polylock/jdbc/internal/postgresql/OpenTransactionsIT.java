@@ -33,7 +33,7 @@ import org.postgresql.PGConnection;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** Pools without autocommit that lend their connections in a transaction. */
-@Tag("setup")
+@Tag("gate")
 class OpenTransactionsIT {
 
     private static PostgresServer server;

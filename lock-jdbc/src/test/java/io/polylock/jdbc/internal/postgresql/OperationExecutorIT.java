@@ -88,7 +88,7 @@ class OperationExecutorIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void anOperationOnTheCallersThreadEndsAtItsDeadlineAlthoughEachAnswerComesInTime() {
         threadOfAnOperation();
         AtomicInteger statements = new AtomicInteger();

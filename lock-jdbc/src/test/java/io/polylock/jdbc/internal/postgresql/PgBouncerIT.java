@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A real PgBouncer that pools by transaction. The system property {@code polylock.pgbouncer.binary} contains its path. */
-@Tag("full")
+@Tag("failover")
 class PgBouncerIT {
 
     private static final int CYCLES = 1_000;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-@Tag("slow")
+@Tag("gate")
 class PostgresHostListIT {
 
     private static final String RESET = "ALTER SYSTEM RESET default_transaction_read_only";

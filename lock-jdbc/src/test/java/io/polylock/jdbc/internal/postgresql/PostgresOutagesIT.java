@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.postgresql.core.BaseConnection;
 
 /** Switchovers, silent servers and TLS. */
-@Tag("setup")
+@Tag("gate")
 class PostgresOutagesIT {
 
     private static final Path CERTIFICATE =

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A backend leaves the pool of an application as it would be without it. */
-@Tag("setup")
+@Tag("gate")
 class PostgresPoolsIT {
 
     private static final String SESSION =

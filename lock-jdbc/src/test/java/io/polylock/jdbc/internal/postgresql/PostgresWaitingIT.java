@@ -87,19 +87,19 @@ class PostgresWaitingIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aHundredWaitingThreadsSendAtMostSixRequestsInThreeSeconds() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(3))).hasSizeLessThanOrEqualTo(6);
     }
 
     @Test
-    @Tag("full")
+    @Tag("long")
     void aHundredWaitingThreadsSendAtMostTwelveRequestsInThirtySeconds() throws Exception {
         assertThat(requestsWhileAHundredWait(Duration.ofSeconds(30))).hasSizeLessThanOrEqualTo(12);
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aReleaseNotifiesOneWaitingClientAndTheClientsTakeTurns() throws Exception {
         List<LockManager> managers = new ArrayList<>();
         try (Connection listener = listening();
@@ -132,7 +132,7 @@ class PostgresWaitingIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aNotifiedClientKeepsItsTurnIfAnotherClientTookTheLockAndLosesItIfItIsSilent() throws SQLException {
         String firstWaiter = "SELECT waiters[1] FROM public.polylock WHERE name = 'overtaken'";
         RecordingSignalListener a = new RecordingSignalListener();
@@ -169,7 +169,7 @@ class PostgresWaitingIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void noNotificationIsSentIfOnlyTheReleasingClientWaits() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try (Connection listener = listening();
@@ -239,7 +239,7 @@ class PostgresWaitingIT {
 
     /** A client has two ids if the server has not noticed yet that its first connection is broken. */
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aClientThatStopsWaitingIsRemovedUnderAllItsIds() throws Exception {
         try (Connection listener = listening();
                 LockManager holding = PatientUrl.manager(server.url());
@@ -265,7 +265,7 @@ class PostgresWaitingIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aWaitingClientIsNotifiedAfterASlowCommitOfTheRelease() throws SQLException {
         try (Connection admin = server.connectAsAdmin();
                 Statement statement = admin.createStatement();
@@ -295,7 +295,7 @@ class PostgresWaitingIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aWaitingClientIsNotifiedIfTheAnswerToTheReleaseWasLost() throws SQLException {
         try (ServerProxy proxy = ServerProxy.to(server);
                 LockBackend backend = PatientUrl.backend(proxy.url());

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
 /** A data source that selects the database of a tenant by the calling thread. */
-@Tag("setup")
+@Tag("gate")
 class RoutingDataSourceIT {
 
     @AutoClose

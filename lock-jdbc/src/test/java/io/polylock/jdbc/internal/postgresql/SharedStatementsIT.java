@@ -133,7 +133,7 @@ class SharedStatementsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void aLockedRowFailsNoOtherRequest() throws Exception {
         admin.run("INSERT INTO public.polylock VALUES ('locked', NULL, '', 1, now(), now())");
         try (Admin blocker = Admin.of(server)) {
@@ -172,7 +172,7 @@ class SharedStatementsIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void requestsForRowsThatWereFoundLockedTakeTurnsOnOneConnection() throws Exception {
         try (Admin blocker = Admin.of(server)) {
             lockedRows(blocker).occupyOneConnectionAfterAFailure();

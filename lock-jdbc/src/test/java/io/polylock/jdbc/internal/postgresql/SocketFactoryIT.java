@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A URL whose options tell a socket factory where the server is, as for Google Cloud SQL. */
-@Tag("setup")
+@Tag("gate")
 class SocketFactoryIT {
 
     /** Ignores the address of the URL. */

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A running backend replaces connections that no longer lead to the primary. */
-@Tag("setup")
+@Tag("gate")
 class StaleConnectionsIT {
 
     private static final int CONNECTIONS = 4;
@@ -102,7 +102,7 @@ class StaleConnectionsIT {
 
     /** One test for both faults, because a listener tests its connection only every 15 s. */
     @Test
-    @Tag("full")
+    @Tag("failover")
     void aListenerLeavesAReadOnlyServerAndADroppedConnection() throws IOException {
         try (PostgresServer old = PostgresServer.start();
                 Admin oldAdmin = Admin.of(old);

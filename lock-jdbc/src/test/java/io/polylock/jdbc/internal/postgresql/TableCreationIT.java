@@ -75,7 +75,7 @@ class TableCreationIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void theErrorOfTheCreationIsReportedIfTheNextConnectionFailsToo() {
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(server.url());
@@ -97,7 +97,7 @@ class TableCreationIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void servicesThatStartAtTheSameTimeCreateTheTableOnce() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(SERVICES);
         try {

@@ -29,7 +29,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /** The test kit detects each defect in the SQL of the backend by the expected rule, and none without a defect. */
-@Tag("mutants")
+@Tag("search")
 class WrongStatementsIT {
 
     private static PostgresServer server;

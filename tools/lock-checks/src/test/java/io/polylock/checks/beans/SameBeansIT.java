@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the bean definitions of applications and test slices without and with the starter. Needs Maven, and network
  * access the first time.
  */
-@Tag("applications")
+@Tag("versions")
 class SameBeansIT {
 
     private static final String PROXY_CREATOR = "org.springframework.aop.config.internalAutoProxyCreator";

@@ -8,10 +8,12 @@ import java.io.StringWriter;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Help;
 
 /** Texts of the backend appear in a report without any effect of their markup. */
+@Tag("tools")
 class ReportsTest {
 
     private static final String NASTY = "<b>|`*_[x](y)</b>&amp;";

@@ -4,9 +4,11 @@ package io.polylock.tck.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.spi.BackendUrl;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("tools")
 class SecretFilterTest {
 
     @ParameterizedTest

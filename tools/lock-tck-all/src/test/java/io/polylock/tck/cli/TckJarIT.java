@@ -16,10 +16,12 @@ import java.util.jar.JarFile;
 import java.util.jar.JarOutputStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the jar in an empty directory, with a backend in another jar. */
+@Tag("tools")
 class TckJarIT {
 
     private static final Path JAR = Path.of("target", "lock-tck-all.jar").toAbsolutePath();

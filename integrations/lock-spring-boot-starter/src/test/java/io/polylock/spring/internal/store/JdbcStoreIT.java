@@ -272,7 +272,7 @@ class JdbcStoreIT {
     }
 
     @Test
-    @Tag("setup")
+    @Tag("gate")
     void logsARefusedLoginAtTheStart(CapturedOutput output) {
         pool.setPassword("wrong");
         assertStartsAndLogs(output, "password");

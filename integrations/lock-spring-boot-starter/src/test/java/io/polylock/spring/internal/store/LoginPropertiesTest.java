@@ -106,7 +106,7 @@ class LoginPropertiesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"redis", "redisson"})
-    @Tag("setup")
+    @Tag("gate")
     @ExtendWith(OutputCaptureExtension.class)
     void logsInWithEverySpecialCharacter(String scheme, CapturedOutput output) {
         try (RedisServer redis = RedisServer.start()) {
