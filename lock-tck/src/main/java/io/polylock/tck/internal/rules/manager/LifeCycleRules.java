@@ -203,6 +203,7 @@ public abstract class LifeCycleRules extends RuleGroup {
         try {
             time().eventually("the store grants the lock", TestTime.TIMEOUT, () -> grants.count() > 0);
             closer = close(manager);
+            time().eventually("the closing manager ends the wait", TestTime.TIMEOUT, future::isDone);
             time().elapse(Duration.ofMillis(100)); // enough time for a manager that does not wait to close its backend
         } finally {
             grants.letGo();
