@@ -13,6 +13,7 @@ import io.polylock.internal.call.Calls;
 import io.polylock.internal.call.SeveralLocks;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.leader.Candidates;
@@ -59,7 +60,8 @@ public final class Engine {
         context = EngineContext.of(backend, options, settings);
         lifecycle = new ManagerLifecycle(context.clock());
         startPhase = new StartPhase(context, start);
-        waitQueues = new WaitQueues(context.clock(), context.sharedTimer(), settings);
+        waitQueues =
+                new WaitQueues(context.clock(), context.sharedTimer(), settings, Overtime.of(context.answerWithin()));
         renewals = new RenewalScheduler(context);
         LeaseFactory leaseFactory = new LeaseFactory(context, lifecycle, waitQueues, renewals);
         releaser = new LeaseReleaser(context, lifecycle, waitQueues, leaseFactory);

@@ -9,6 +9,7 @@ import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.context.EngineContext;
@@ -133,14 +134,18 @@ public final class EngineFixture implements AutoCloseable {
 
     /** Returns queues that do not belong to the manager. */
     public WaitQueues newWaitQueues() {
-        return new WaitQueues(clock, new SharedTimer(clock, clock.newWorkers("queues")), EngineSettings.DEFAULTS);
+        return new WaitQueues(
+                clock,
+                new SharedTimer(clock, clock.newWorkers("queues")),
+                EngineSettings.DEFAULTS,
+                Overtime.of(TIMEOUT));
     }
 
     /** Returns a lease that the store does not know, in an engine that has no other leases. */
     public static ActiveLease lease(EngineContext engineContext) {
         ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock());
-        WaitQueues waitQueues =
-                new WaitQueues(engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS);
+        WaitQueues waitQueues = new WaitQueues(
+                engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
         LeaseFactory leaseFactory =
                 new LeaseFactory(engineContext, managerLifecycle, waitQueues, new RenewalScheduler(engineContext));
         return new ActiveLease(

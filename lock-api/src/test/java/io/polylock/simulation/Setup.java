@@ -92,6 +92,26 @@ record Setup(
                 Stream.generate(() -> terms(dice)).limit(dice.between(1, 3)).toList());
     }
 
+    /** A healthy store for a {@link Rush}, whose calls differ in their TTLs. */
+    static Setup ofRush(int managers, List<Class<? extends BackendFeature>> missing) {
+        return new Setup(
+                FEATURES.stream().filter(feature -> !missing.contains(feature)).toList(),
+                Readers.BY_MODE,
+                Crowd.Load.BUSY_LOCK,
+                managers,
+                0,
+                Duration.ofMillis(3),
+                Duration.ofSeconds(2),
+                Duration.ZERO,
+                List.of(),
+                1,
+                "none",
+                List.of(),
+                List.of(),
+                2,
+                List.of(LockOptions.DEFAULTS, LockOptions.DEFAULTS.withTtl(LONGEST_TTL)));
+    }
+
     private static LockOptions terms(Dice dice) {
         Duration ttl = dice.oneIn(3) ? LONGEST_TTL : dice.millis(300, 337, 1_500, 30_000);
         LockOptions plain = LockOptions.DEFAULTS

@@ -7,6 +7,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** What all parts of one run share. It needs no lock, because one thread runs at a time. */
 final class World {
@@ -24,8 +25,12 @@ final class World {
     private boolean faultsEnded;
 
     World(long seed) {
+        this(seed, dice -> Setup.of(dice, Crowd.loadOf(seed)));
+    }
+
+    World(long seed, Function<Dice, Setup> selection) {
         this.dice = new Dice(seed);
-        this.setup = Setup.of(dice, Crowd.loadOf(seed));
+        this.setup = selection.apply(dice);
         this.schedule = new RandomSchedule(dice.random());
         this.clock = schedule.newClock("application");
     }

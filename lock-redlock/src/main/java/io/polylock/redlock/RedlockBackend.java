@@ -6,6 +6,7 @@ import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.redlock.internal.inspection.QuorumInspection;
+import io.polylock.redlock.internal.lease.AttemptLimiter;
 import io.polylock.redlock.internal.lease.QuorumAcquire;
 import io.polylock.redlock.internal.lease.QuorumRelease;
 import io.polylock.redlock.internal.lease.QuorumRenewal;
@@ -58,6 +59,7 @@ public final class RedlockBackend implements LockBackend {
     private final QuorumEvents events;
     private final Quorum quorum;
     private final QuorumRenewal renewal;
+    private final AttemptLimiter attempts;
     private final SettingsComparison settings;
     private final List<BackendFeature> features = new ArrayList<>();
 
@@ -73,6 +75,8 @@ public final class RedlockBackend implements LockBackend {
                 .toList();
         this.quorum = new Quorum(nodes, rules, clock, workers, new AtomicBoolean());
         this.renewal = new QuorumRenewal(quorum);
+        this.attempts = new AttemptLimiter(
+                clock, workers, request -> new QuorumAcquire(quorum, renewal, request, Optional.empty()).run());
         addFeatures(backends);
         nodes.forEach(node -> node.monitor().checkAfter(rules.checkInterval()));
     }
@@ -167,7 +171,7 @@ public final class RedlockBackend implements LockBackend {
             quorum.nodes().forEach(node -> node.monitor().checkSoon());
         }
         giver.ifPresent(renewal::stopRegaining);
-        return new QuorumAcquire(quorum, renewal, request, giver).run();
+        return giver.isPresent() ? new QuorumAcquire(quorum, renewal, request, giver).run() : attempts.submit(request);
     }
 
     @Override

@@ -17,7 +17,7 @@ public interface AcquireSteps {
     /** The slot for which the next run probably sends its request; empty if it sends none. Called between two runs, on any thread. */
     Optional<Slot> nextSlot();
 
-    /** Returns the exception at the deadline. Empty while a request is in flight, which ends then too and may still be granted. */
+    /** Returns the exception at the deadline. Empty while a request is in flight, which may still be granted. */
     Optional<RuntimeException> timeOut();
 
     /** Ends the wait. Returns a lease that the call was given in the meantime, which the caller must release. */

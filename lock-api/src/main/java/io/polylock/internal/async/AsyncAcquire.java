@@ -132,12 +132,18 @@ public final class AsyncAcquire {
     private void queueRun() {
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            context.acquireLimiter().execute(slot.get(), this::startRun);
+            long halfNanos = waiter.remainingNanos(context.nanoTime()) / 2;
+            context.acquireLimiter().execute(slot.get(), () -> endsWithin(halfNanos), this::startRun);
         } else {
             context.stepPool().execute(() -> {
                 var unused = startRun();
             });
         }
+    }
+
+    private boolean endsWithin(long nanos) {
+        long remaining = waiter.remainingNanos(context.nanoTime());
+        return remaining > 0 && remaining < nanos && !ended.get();
     }
 
     /** The future completes at the next pause. Until then, the call keeps its place in the limiter. */
@@ -249,7 +255,12 @@ public final class AsyncAcquire {
 
     private void timeOut() {
         if (!ended.get()) {
+            long overtimeNanos = waiter.nanosForAnswer(context.nanoTime());
             steps.timeOut().ifPresent(this::fail);
+            if (overtimeNanos > 0 && !ended.get()) {
+                timeout = context.workers().after(Duration.ofNanos(overtimeNanos), this::timeOut);
+                cancelTimersIfEnded();
+            }
         }
     }
 

@@ -5,8 +5,10 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
@@ -34,6 +36,9 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
     /** Two rounds at the same time may each get a part of the locks. A shorter wait leaves neither call the time to get the rest. */
     private static final Duration LEAST_WAIT_FOR_A_ROUND = Duration.ofMillis(100);
 
+    /** Overtime is for free locks. This wait lets the last holder of the same locks finish its releases. */
+    private static final Duration WAIT_IN_OVERTIME = Duration.ofMillis(25);
+
     /** Acquires all locks, or none of them. Returns the leases in the order of the locks. */
     public List<LeaseHandle> acquire(SortedMap<String, LockOptions> locks, Duration wait) throws InterruptedException {
         locks.values().forEach(options -> oneLock.check(options, wait));
@@ -56,11 +61,12 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
         try {
             int roundSize = AcquireRound.MOST_LOCKS;
             long missedNanos = 0; // The time of a round that has missed does not excuse a silent store.
+            Duration overtime = Duration.ZERO;
             while (leases.size() < locks.size()) {
                 long roundStart = context.nanoTime();
                 List<AcquireRound.Lock> next =
                         locks.subList(leases.size(), Math.min(locks.size(), leases.size() + roundSize));
-                AcquireRound.Result result = runRound(next, wait, startNanos, leases);
+                AcquireRound.Result result = runRound(next, wait.plus(overtime), startNanos, leases);
                 if (result.missed().isPresent()) {
                     missedNanos += context.nanoTime() - roundStart;
                     roundSize = 1;
@@ -69,13 +75,17 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
                     AcquireRound.Lock lock = locks.get(leases.size());
                     Duration remaining = leases.isEmpty() && result.missed().isEmpty()
                             ? wait
-                            : remainingWait(lock.name(), wait, startNanos);
-                    Duration before = wait.minus(remaining);
+                            : remainingWait(lock.name(), wait, overtime, startNanos);
+                    Duration before = overtime.isZero()
+                            ? wait.minus(remaining)
+                            : Duration.ofNanos(context.nanoTime() - startNanos);
+                    Duration leastTimeLimit = overtime.isZero() ? overtime : rest(wait.plus(overtime), startNanos);
                     Waiter.Start start = start(before.minusNanos(missedNanos), remaining);
                     Waiter.Origin origin = new Waiter.Origin(
-                            Recipient.startedAt(context.nanoTime()), Optional.empty(), Duration.ZERO, before, start);
+                            Recipient.startedAt(context.nanoTime()), Optional.empty(), leastTimeLimit, before, start);
                     leases.add(oneLock.acquireOnce(
                             lock.name(), lock.options(), remaining, origin, context.eventPublisher()));
+                    overtime = Durations.max(overtime, overtimeAfter(roundStart, wait, startNanos));
                 }
                 roundSize = Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
@@ -86,6 +96,16 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
             releaseUnused(leases, context.answerWithin());
             throw e;
         }
+    }
+
+    /** A call that has spent most of its wait on one lock gets overtime for the others. It would otherwise release that lock unused. */
+    private Duration overtimeAfter(long lockStartNanos, Duration wait, long startNanos) {
+        long now = context.nanoTime();
+        long waitNanos = Checks.saturatedNanos(wait);
+        return now - lockStartNanos > waitNanos / 2
+                ? Duration.ofNanos(Overtime.of(context.answerWithin())
+                        .nanosAfterDeadline(waitNanos, waitNanos - (now - startNanos)))
+                : Duration.ZERO;
     }
 
     /** Adds the leases of the next locks, as far as they are free. Sends nothing if the time is too short. */
@@ -129,12 +149,15 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
     }
 
     /** The time that earlier locks have left for the next one. A wait of zero stays zero, which means one attempt. */
-    private Duration remainingWait(LockName name, Duration wait, long startNanos) {
-        Duration remaining = rest(wait, startNanos);
+    private Duration remainingWait(LockName name, Duration wait, Duration overtime, long startNanos) {
+        Duration remaining = overtime.isZero()
+                ? rest(wait, startNanos)
+                : Durations.max(
+                        rest(wait, startNanos), Durations.min(WAIT_IN_OVERTIME, rest(wait.plus(overtime), startNanos)));
         if (wait.isZero() || remaining.compareTo(Duration.ZERO) > 0) {
             return wait.isZero() ? wait : remaining;
         }
-        Duration elapsed = wait.minus(remaining);
+        Duration elapsed = Duration.ofNanos(context.nanoTime() - startNanos);
         context.eventPublisher().timedOut(name, elapsed.toNanos());
         throw LockTimeoutException.ofUsedUpWait(name.value(), elapsed);
     }

@@ -149,6 +149,11 @@ public final class LeaseState {
         return heldNanos;
     }
 
+    /** Returns whether the holder has ended the lease less than this time ago. */
+    public synchronized boolean hasEndedWithin(long nanos) {
+        return phase == Phase.ENDED && clock.nanoTime() - startNanos - heldNanos < nanos;
+    }
+
     /** The cause of a loss. A lease can also be lost after it ended, if its release does not find it in the store. */
     synchronized Optional<LossCause> lossCause() {
         return lossCause;

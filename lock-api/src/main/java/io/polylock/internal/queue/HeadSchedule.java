@@ -90,6 +90,11 @@ final class HeadSchedule {
         return nextRequest - now;
     }
 
+    /** Returns whether a release is the reason for the next request. */
+    boolean followsRelease() {
+        return reason == WokenBy.SIGNAL || reason == WokenBy.LOCAL_RELEASE;
+    }
+
     /** Starts a request. */
     AttemptContext startRequest(Recipient recipient, long now) {
         requestStart = now;

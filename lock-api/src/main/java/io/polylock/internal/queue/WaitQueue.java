@@ -4,6 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.internal.queue.Waiter.State;
 import io.polylock.spi.LockClock;
@@ -27,11 +28,14 @@ public final class WaitQueue {
     /** While other managers wait, further hand-overs go only to calls that have waited since before the series. */
     private static final int HANDOVERS_WHILE_OTHERS_WAIT = 3;
 
+    private static final int TIMEOUTS_OF_OVERLOAD = 4;
+
     final LockName name;
     final HeadSchedule headSchedule;
     final TimeoutReason timeoutReason = new TimeoutReason();
 
     private final EngineSettings engineSettings;
+    private final Overtime overtime;
     private final Set<Waiter> waiters = new LinkedHashSet<>();
     private final Turns turns;
     private final ReaderAdmission readers = new ReaderAdmission();
@@ -39,17 +43,25 @@ public final class WaitQueue {
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
     private long grants;
+    private long timeouts;
+    private int writers;
 
-    WaitQueue(LockName name, EngineSettings engineSettings, Turns turns, LockClock clock) {
+    /** Calls are postponed at most once for each grant, because that passes the whole queue. */
+    private long grantsAtPostponement;
+
+    WaitQueue(LockName name, EngineSettings engineSettings, Overtime overtime, Turns turns, LockClock clock) {
         this.name = name;
         this.engineSettings = engineSettings;
+        this.overtime = overtime;
         this.turns = turns;
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
     }
 
     void add(Waiter waiter) {
         waiters.add(waiter);
+        writers += waiter.slot().isRead() ? 0 : 1;
         waiter.earlierGrants = grants;
+        waiter.earlierTimeouts = timeouts;
         planRemoval(Optional.empty());
     }
 
@@ -101,10 +113,46 @@ public final class WaitQueue {
         return Duration.ofNanos(Math.min(remaining, HOLD_BACK_NANOS));
     }
 
+    /** A waiter is about to leave without the lock. */
+    void givesUp(Waiter waiter, long now) {
+        if (waiter.remainingNanos(now) <= 0) {
+            timeouts++;
+        }
+    }
+
+    /** Returns whether the queue has served calls while this one waited, and has lost several others to their deadlines. */
+    private boolean isOverloaded(Waiter waiter) {
+        return grantsAhead(waiter) > 0 && timeouts - waiter.earlierTimeouts >= TIMEOUTS_OF_OVERLOAD;
+    }
+
+    /**
+     * Keeps readers and writers alternating under overload. A writer whose turn came at its deadline would leave before the readers have
+     * ended, and let further ones in. So after half of its wait, the queue continues with a writer that has three quarters left, and the
+     * calls between them move to the end, unless they have a longer wait.
+     */
+    private void postponeLateCalls(Waiter writer, long now) {
+        long wait = writer.waitNanos();
+        if (writers < waiters.size()
+                && isOverloaded(writer)
+                && writer.remainingNanos(now) < wait / 2
+                && grants > grantsAtPostponement) {
+            grantsAtPostponement = grants;
+            List<Waiter> late = waiters.stream()
+                    .takeWhile(waiter -> waiter.slot().isRead() || waiter.remainingNanos(now) < wait / 4 * 3)
+                    .filter(waiter -> waiter.remainingNanos(now) < wait)
+                    .toList();
+            late.forEach(waiters::remove);
+            waiters.addAll(late);
+        }
+    }
+
     /** Removes a waiter. Returns the new first waiter if the old one was removed. */
     Optional<Waiter> remove(Waiter waiter, long now) {
         boolean wasFirst = isFirst(waiter);
-        waiters.remove(waiter);
+        writers -= waiters.remove(waiter) && !waiter.slot().isRead() ? 1 : 0;
+        if (wasFirst && isWriterFirst()) {
+            postponeLateCalls(first().orElseThrow(), now);
+        }
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);
         if (wasFirst && waiter.slot().isRead() && isWriterFirst()) {
@@ -117,6 +165,11 @@ public final class WaitQueue {
         return waiters.isEmpty()
                 ? Optional.empty()
                 : Optional.of(waiters.iterator().next());
+    }
+
+    /** Leaves out the waiters whose deadline has passed, because they may already have decided to leave. */
+    private Optional<Waiter> firstInTime(long now) {
+        return waiters.stream().filter(waiter -> waiter.remainingNanos(now) > 0).findFirst();
     }
 
     private boolean isWriterFirst() {
@@ -137,10 +190,19 @@ public final class WaitQueue {
     }
 
     WaitStep nextStep(Waiter waiter, long now) {
+        if (waiter.state == State.HANDOVER_PENDING) {
+            return awaitsHandover(waiter, now)
+                    ? new WaitStep.Pause(waiter.nanosForAnswer(now))
+                    : new WaitStep.TimeOut();
+        }
         long remaining = waiter.remainingNanos(now);
-        boolean mayAsk = isFirst(waiter) && waiter.state == State.QUEUED;
+        boolean mayAsk = isFirst(waiter);
         boolean isDue = mayAsk && headSchedule.nanosUntilNextRequest(now) <= 0;
         boolean hasTime = remaining > 0 || !waiter.hasAsked;
+        boolean asksLate = !waiter.hasAsked && waiter.waitedNanos(now) > remaining;
+        if (asksLate || (isDue && headSchedule.followsRelease())) {
+            waiter.allow(overtime, now);
+        }
         if (isDue && hasTime) {
             if (headSchedule.startSubscriptionForNextTurn()) {
                 return new WaitStep.Subscribe(this);
@@ -167,7 +229,12 @@ public final class WaitQueue {
             return new WaitStep.Subscribe(this);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
-        if (untilNextRequest < remaining || !headSchedule.isHeldElsewhere() || waiter.finalCheckDone) {
+        // In an overloaded queue some wait is always about to end, and its final check would take the turn of another
+        // manager.
+        boolean needsFinalCheck = headSchedule.isHeldElsewhere()
+                && !waiter.finalCheckDone
+                && !(isOverloaded(waiter) && waiters.size() > 1);
+        if (untilNextRequest < remaining || !needsFinalCheck) {
             return new WaitStep.Pause(Math.min(untilNextRequest, remaining));
         }
         long untilFinalCheck = waiter.nanosUntilFinalCheck(now, headSchedule.roundTripNanos());
@@ -210,14 +277,31 @@ public final class WaitQueue {
      * Returns whether a series goes on with the first waiter. A reader ends it, because a manager whose readers and writers alternate
      * would otherwise keep the lock.
      */
-    boolean continues(HandoverSeries series, long now) {
+    private boolean continues(HandoverSeries series, long now) {
         boolean isTurnOver = series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT
                 && headSchedule.takesTurns()
                 && !turns.assumesDeadManager();
         return series.mayContinue(now, engineSettings)
-                && isWriterFirst()
-                && first().filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
+                && firstInTime(now)
+                        .filter(next -> !next.slot().isRead())
+                        .filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
                         .isPresent();
+    }
+
+    /** Selects the waiter for the next hand-over of a series, unless the queue has a request in flight. */
+    Optional<Waiter> startHandover(HandoverSeries series, long now) {
+        headSchedule.releaseStarts();
+        Optional<Waiter> next = firstInTime(now)
+                .filter(waiter -> waiter.state == State.QUEUED && asking.isEmpty() && continues(series, now));
+        next.ifPresent(waiter -> {
+            waiter.state = State.HANDOVER_PENDING;
+            waiter.allow(overtime, now);
+        });
+        return next;
+    }
+
+    static boolean awaitsHandover(Waiter waiter, long now) {
+        return waiter.state == State.HANDOVER_PENDING && waiter.nanosForAnswer(now) > 0;
     }
 
     void leaseEnded(HandoverSeries series, Optional<ReleaseOutcome> outcome, long now) {

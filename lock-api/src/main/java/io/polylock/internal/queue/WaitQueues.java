@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.SharedTimer;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.internal.lease.LeaseHandle;
@@ -39,6 +40,7 @@ public final class WaitQueues {
     private final LockClock clock;
     private final SharedTimer timer;
     private final EngineSettings engineSettings;
+    private final Overtime overtime;
 
     /** The locks for which a notified manager has not asked recently. This outlasts their queues. */
     private final RecentValues<Boolean> silentManagers;
@@ -68,10 +70,11 @@ public final class WaitQueues {
         }
     }
 
-    public WaitQueues(LockClock clock, SharedTimer timer, EngineSettings engineSettings) {
+    public WaitQueues(LockClock clock, SharedTimer timer, EngineSettings engineSettings, Overtime overtime) {
         this.clock = clock;
         this.timer = timer;
         this.engineSettings = engineSettings;
+        this.overtime = overtime;
         this.silentManagers =
                 new RecentValues<>(clock, engineSettings.handovers().shortPausePeriod());
     }
@@ -97,7 +100,7 @@ public final class WaitQueues {
     }
 
     private synchronized WaitQueue newQueue(LockName name) {
-        WaitQueue queue = new WaitQueue(name, engineSettings, new Turns(name, silentManagers), clock);
+        WaitQueue queue = new WaitQueue(name, engineSettings, overtime, new Turns(name, silentManagers), clock);
         markHeldByThisManager(queue);
         return queue;
     }
@@ -162,6 +165,7 @@ public final class WaitQueues {
             if (waiter.state == State.HANDED_OVER) {
                 return Optional.of(takeLease(waiter));
             }
+            queueOf(waiter).ifPresent(queue -> queue.givesUp(waiter, now()));
             effects = remove(waiter, emptyQueue -> false);
             waiter.state = State.LEFT;
         }
@@ -223,12 +227,7 @@ public final class WaitQueues {
         if (queue == null || giver.slot().isRead()) {
             return Optional.empty();
         }
-        queue.headSchedule.releaseStarts();
-        Optional<Waiter> next = queue.first()
-                .filter(first -> queue.continues(giver.handoverSeries(), now()) && !queue.isAsking(first))
-                .filter(first -> first.state == State.QUEUED && first.remainingNanos(now()) > 0);
-        next.ifPresent(waiter -> waiter.state = State.HANDOVER_PENDING);
-        return next;
+        return queue.startHandover(giver.handoverSeries(), now());
     }
 
     /** Gives the new lease to its waiter. Returns false if the waiter has given up in the meantime. */
@@ -384,11 +383,12 @@ public final class WaitQueues {
         String name = waiter.slot().lockName().value();
         ActiveLease ownLease = ownLeases.get(waiter.name());
         if (ownLease != null) {
-            LockTimeoutException timeout = LockTimeoutException.ofOwnLock(
-                    name,
-                    waited,
-                    ownLease.state().remaining(),
-                    ownLease.request().label());
+            String label = ownLease.request().label();
+            Duration remaining = ownLease.state().remaining();
+            // A healthy store also needs some time for a release.
+            LockTimeoutException timeout = ownLease.state().hasEndedWithin(overtime.longestNanos())
+                    ? new LockTimeoutException(name, waited, Optional.empty(), Optional.of(label))
+                    : LockTimeoutException.ofOwnLock(name, waited, remaining, label);
             long grantsAhead =
                     queueOf(waiter).map(queue -> queue.grantsAhead(waiter)).orElse(0L);
             return TimeoutReason.afterOwnCalls(timeout, grantsAhead);
@@ -398,9 +398,11 @@ public final class WaitQueues {
                 .orElseGet(() -> new LockTimeoutException(name, waited, Optional.empty(), Optional.empty()));
     }
 
-    /** Returns whether the wait can end at its deadline, because no acquire request of the waiter is in flight. */
+    /** Returns whether the wait can end at its deadline, because no acquire request or hand-over for the waiter is in flight. */
     public synchronized boolean mayTimeOut(Waiter waiter) {
-        return queueOf(waiter).filter(queue -> !queue.isAsking(waiter)).isPresent();
+        return queueOf(waiter)
+                .filter(queue -> !queue.isAsking(waiter) && !WaitQueue.awaitsHandover(waiter, now()))
+                .isPresent();
     }
 
     /** The number of locks that calls wait for. For tests. */

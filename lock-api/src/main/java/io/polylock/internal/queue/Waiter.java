@@ -3,6 +3,7 @@ package io.polylock.internal.queue;
 
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.spi.LockName;
@@ -80,11 +81,15 @@ public final class Waiter {
     /** The grants of the queue before this waiter joined it. */
     long earlierGrants;
 
+    /** The same for its timeouts. */
+    long earlierTimeouts;
+
     boolean isAskingAsAdmitted;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
     private boolean finalCheckPlanned;
     private long finalCheckNanos;
+    private volatile long overtimeNanos;
 
     /** @param wakeUp makes the call ask for its next step; must not block */
     public Waiter(Slot slot, LockOptions options, long startNanos, Duration wait, Runnable wakeUp) {
@@ -122,6 +127,10 @@ public final class Waiter {
         return options;
     }
 
+    long waitNanos() {
+        return waitNanos;
+    }
+
     public long waitedNanos(long nowNanos) {
         return nowNanos - startNanos;
     }
@@ -133,6 +142,16 @@ public final class Waiter {
 
     public long remainingNanos(long nowNanos) {
         return waitNanos - waitedNanos(nowNanos);
+    }
+
+    /** The time for which the call still waits for an answer of the store. It includes the overtime. */
+    public long nanosForAnswer(long nowNanos) {
+        return remainingNanos(nowNanos) + overtimeNanos;
+    }
+
+    /** The turn of the call has come, and a request for it starts now. */
+    void allow(Overtime overtime, long nowNanos) {
+        overtimeNanos = overtime.nanosAfterDeadline(waitNanos, remainingNanos(nowNanos));
     }
 
     /**

@@ -26,6 +26,7 @@ public final class BatchedRequest<C, R> {
     private final C content;
     private final Deadline deadline;
     private final RequestQueue.Pool pool;
+    private final long startNanos;
     private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
     private final CompletableFuture<Supplier<R>> result = new CompletableFuture<>();
 
@@ -39,6 +40,7 @@ public final class BatchedRequest<C, R> {
         this.content = content;
         this.deadline = deadline;
         this.pool = pool;
+        this.startNanos = pool.threads.clock().nanoTime();
     }
 
     /** Returns the deadline of a batch, which must not end before any of its requests. */
@@ -140,6 +142,12 @@ public final class BatchedRequest<C, R> {
     private void timeOut() {
         withdraw(pool.notSentInTime.get());
         failed(isWritten() ? noAnswerInTime() : pool.notSentInTime.get());
+    }
+
+    /** Returns true if the request has used more than half of its time. */
+    boolean isLate() {
+        long now = pool.threads.clock().nanoTime();
+        return now - startNanos > deadline.nanos() - now;
     }
 
     boolean isDone() {

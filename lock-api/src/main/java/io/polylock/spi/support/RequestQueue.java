@@ -6,6 +6,8 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +26,8 @@ import java.util.function.ToIntFunction;
  *   <li>Further requests wait in the queue.
  *   <li>A sender takes its share of them, runs it as one batch, and repeats that until the queue is empty. Senders have
  *       threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
+ *   <li>While the oldest request has used half of its time, senders take the newest ones. Under overload it
+ *       would otherwise send each request just before its deadline, and get no answer in time.
  * </ol>
  *
  * @param <C> the content of a request
@@ -51,7 +55,8 @@ public final class RequestQueue<C, R> {
     private final Consumer<List<BatchedRequest<C, R>>> runBatch;
 
     // guarded by this
-    private final Queue<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
+    private final Deque<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
+    private final BatchLimit batchLimit = new BatchLimit(LEAST_SHARE);
     private int onCallerThreads;
     private int inBatches;
     private int batches;
@@ -219,16 +224,17 @@ public final class RequestQueue<C, R> {
                 .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
                 .toList();
         for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
-            run(takeBatch(unsent, requests.size()));
+            run(takeBatch(unsent.iterator(), requests.size()));
         }
         return requests;
     }
 
-    /** Removes the requests of one batch from the head of a queue, and drops those that were withdrawn. */
-    private List<BatchedRequest<C, R>> takeBatch(Queue<BatchedRequest<C, R>> queue, int mostRequests) {
+    /** Removes the requests of one batch from one end of a queue, and drops those that were withdrawn. */
+    private List<BatchedRequest<C, R>> takeBatch(Iterator<BatchedRequest<C, R>> queue, int mostRequests) {
         List<BatchedRequest<C, R>> taken = new ArrayList<>();
-        for (int size = 0; size < MOST_BYTES && taken.size() < mostRequests && !queue.isEmpty(); ) {
-            BatchedRequest<C, R> next = queue.remove();
+        for (int size = 0; size < MOST_BYTES && taken.size() < mostRequests && queue.hasNext(); ) {
+            BatchedRequest<C, R> next = queue.next();
+            queue.remove();
             if (!next.isDone()) {
                 taken.add(next);
                 size += bytes.applyAsInt(next.content());
@@ -286,6 +292,8 @@ public final class RequestQueue<C, R> {
     }
 
     private void send(List<BatchedRequest<C, R>> batch) {
+        long startNanos = pool.threads.clock().nanoTime();
+        long allowedNanos = batch.get(batch.size() / 2).deadline().nanos() - startNanos;
         pool.freeConnections.decrementAndGet();
         try {
             run(batch);
@@ -298,6 +306,7 @@ public final class RequestQueue<C, R> {
             synchronized (this) {
                 inBatches -= batch.size();
                 batches--;
+                batchLimit.batchEnded(batch.size(), pool.threads.clock().nanoTime() - startNanos, allowedNanos);
             }
         }
     }
@@ -307,14 +316,21 @@ public final class RequestQueue<C, R> {
      * another. An empty batch ends the sender. A short queue is left to the usual senders, if they all have a batch under way.
      */
     private synchronized List<BatchedRequest<C, R>> nextBatch() {
-        int share = (waiting.size() + inBatches + senders - 1) / senders;
+        int share = Math.min(batchLimit.requests(), (waiting.size() + inBatches + senders - 1) / senders);
         boolean isSurplus = batches >= USUAL_SENDERS && waiting.size() < LEAST_SHARE;
-        List<BatchedRequest<C, R>> batch = isSurplus ? List.of() : takeBatch(waiting, Math.max(LEAST_SHARE, share));
+        boolean isOverloaded = !waiting.isEmpty() && waiting.element().isLate();
+        List<BatchedRequest<C, R>> batch = isSurplus
+                ? List.of()
+                : takeBatch(
+                        isOverloaded ? waiting.descendingIterator() : waiting.iterator(), Math.max(LEAST_SHARE, share));
         inBatches += batch.size();
         if (batch.isEmpty()) {
             senders--;
         } else {
             batches++;
+        }
+        if (senders == 0) {
+            batchLimit.reset();
         }
         return batch;
     }

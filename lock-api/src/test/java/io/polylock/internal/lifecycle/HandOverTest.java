@@ -97,11 +97,27 @@ class HandOverTest {
     }
 
     @Test
+    void aWaiterGetsAHandOverThatBeganBeforeItsDeadline() throws Exception {
+        Lease lease = engineFixture.acquire();
+        CompletableFuture<Lease> waiter = engineFixture.startWaiter(Duration.ofSeconds(1));
+        engineFixture.clock.advance(Duration.ofMillis(980));
+        engineFixture.backend.onHandOver(step -> {
+            engineFixture.blockFor(Duration.ofMillis(249));
+            return step.get();
+        });
+
+        assertThat(release(lease)).isEqualTo(ReleaseOutcome.RELEASED);
+
+        assertThat(engineFixture.clock.join(waiter, Duration.ZERO).isHeld()).isTrue();
+        assertThat(engineFixture.backend.handOvers).hasSize(1);
+    }
+
+    @Test
     void theNextWaiterGetsTheLockIfTheFirstTimesOutDuringTheHandOver() throws Exception {
         Lease lease = engineFixture.acquire();
-        CompletableFuture<Lease> shortWait = engineFixture.startWaiter(Duration.ofSeconds(1));
+        CompletableFuture<Lease> shortWait = engineFixture.startWaiter(Duration.ofMillis(30));
         CompletableFuture<Lease> waiter = engineFixture.startWaiter(MINUTE);
-        engineFixture.clock.advance(Duration.ofMillis(980));
+        engineFixture.clock.advance(Duration.ofMillis(10)); // The overtime is no longer than the wait.
         engineFixture.backend.onHandOver(step -> {
             engineFixture.blockFor(Duration.ofMillis(engineFixture.backend.handOvers.size() == 1 ? 40 : 0));
             return step.get();

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.request;
+package io.polylock.internal.support;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockName;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
@@ -20,13 +20,16 @@ import java.util.function.Supplier;
  * Limits the tasks that run at the same time. The locks with waiting tasks take turns, and the tasks of one lock start in the order of
  * their arrival. A lock gets a further place only while it has fewer than are free, so a busy or blocked one leaves half of them to the
  * others. Thread-safe.
+ *
+ * <p>While the next task is late, the newest one starts instead. Under overload each task would otherwise start just before its deadline,
+ * and the store would work only for requests that are given up.
  */
-final class RequestLimiter {
+public final class RequestLimiter {
 
     /** The tasks of one lock. */
     private static final class Share {
         final LockName lock;
-        final Queue<Supplier<? extends CompletableFuture<?>>> waiting = new ArrayDeque<>(1);
+        final Deque<Task> waiting = new ArrayDeque<>(1);
         int running;
 
         Share(LockName lock) {
@@ -34,7 +37,7 @@ final class RequestLimiter {
         }
     }
 
-    private record Task(Share share, Supplier<? extends CompletableFuture<?>> start) {}
+    private record Task(Share share, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> start) {}
 
     private final Executor threads;
     private final IntSupplier limit;
@@ -43,7 +46,7 @@ final class RequestLimiter {
     private final Map<LockName, Share> shares = new HashMap<>();
 
     @GuardedBy("this")
-    private final Set<Share> turns = new LinkedHashSet<>();
+    private final Deque<Share> turns = new ArrayDeque<>();
 
     @GuardedBy("this")
     private int running;
@@ -51,26 +54,33 @@ final class RequestLimiter {
     @GuardedBy("this")
     private boolean starting;
 
-    /** @param limit at least one; may change at any time */
-    RequestLimiter(Executor threads, IntSupplier limit) {
+    /**
+     * Starts no thread yet.
+     *
+     * @param limit at least one; may change at any time
+     */
+    public RequestLimiter(Executor threads, IntSupplier limit) {
         this.threads = threads;
         this.limit = limit;
     }
 
     /** Starts a task on the threads when there is room. It keeps its place until its future is complete. */
-    void execute(LockName lock, Supplier<? extends CompletableFuture<?>> task) {
-        add(lock, task);
+    public void execute(LockName lock, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> task) {
+        add(lock, isLate, task);
         startWaiting();
     }
 
-    private synchronized void add(LockName lock, Supplier<? extends CompletableFuture<?>> task) {
+    private synchronized void add(
+            LockName lock, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> task) {
         Share share = shares.computeIfAbsent(lock, Share::new);
-        share.waiting.add(task);
-        turns.add(share);
+        if (share.waiting.isEmpty()) {
+            turns.add(share);
+        }
+        share.waiting.add(new Task(share, isLate, task));
     }
 
     /** Takes a place for a request of the calling thread, if more are free now than it has taken. */
-    synchronized boolean tryEnter(int taken) {
+    public synchronized boolean tryEnter(int taken) {
         boolean isFree = taken < limit.getAsInt() - running;
         if (isFree) {
             running++;
@@ -78,12 +88,12 @@ final class RequestLimiter {
         return isFree;
     }
 
-    synchronized int running() {
+    public synchronized int running() {
         return running;
     }
 
     /** Frees a place. {@link #startWaiting} must follow. */
-    synchronized void giveBack() {
+    public synchronized void giveBack() {
         running--;
     }
 
@@ -95,7 +105,7 @@ final class RequestLimiter {
     }
 
     /** One thread starts the tasks at a time. Otherwise each would start the next on its stack when the threads are closed. */
-    void startWaiting() {
+    public void startWaiting() {
         synchronized (this) {
             if (starting || turns.isEmpty()) {
                 return;
@@ -115,28 +125,37 @@ final class RequestLimiter {
 
     /** The next task, or the end of a running one, starts it again. */
     private synchronized void putBack(Task task) {
-        add(task.share.lock, task.start);
+        add(task.share.lock, task.isLate, task.start);
         giveBack(task.share);
         starting = false;
     }
 
     private synchronized Optional<Task> next() {
         int free = turns.isEmpty() ? 0 : limit.getAsInt() - running;
-        Optional<Share> next =
-                free > 0 ? turns.stream().filter(share -> share.running < free).findFirst() : Optional.empty();
+        boolean isOverloaded =
+                free > 0 && turns.element().waiting.element().isLate.getAsBoolean();
+        Optional<Task> next = isOverloaded
+                ? take(free, turns.descendingIterator(), Deque::removeLast)
+                : take(free, turns.iterator(), Deque::removeFirst);
         starting = next.isPresent();
-        return next.map(this::take);
+        return next;
     }
 
-    private synchronized Task take(Share share) {
-        Task task = new Task(share, share.waiting.remove());
-        running++;
-        share.running++;
-        turns.remove(share);
-        if (!share.waiting.isEmpty()) {
-            turns.add(share);
+    private synchronized Optional<Task> take(int free, Iterator<Share> order, Function<Deque<Task>, Task> removal) {
+        while (free > 0 && order.hasNext()) {
+            Share share = order.next();
+            if (share.running < free) {
+                Task task = removal.apply(share.waiting);
+                running++;
+                share.running++;
+                order.remove();
+                if (!share.waiting.isEmpty()) {
+                    turns.add(share);
+                }
+                return Optional.of(task);
+            }
         }
-        return task;
+        return Optional.empty();
     }
 
     private void run(Task task) {

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spi.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockManager;
+import io.polylock.ManagerOptions;
+import io.polylock.internal.DelegatingBackend;
+import io.polylock.memory.MemoryLockBackend;
+import io.polylock.memory.MemoryStore;
+import io.polylock.memory.VirtualClock;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Requests for different locks arrive faster than the store can answer them. */
+class OverloadedStoreTest {
+
+    private static final Duration WAIT = Duration.ofSeconds(1);
+    private static final int STEPS_PER_SECOND = 10;
+    private static final int SECONDS = 10;
+
+    private final VirtualClock clock = new VirtualClock();
+    private final BackendThreads threads = new BackendThreads("test", clock);
+
+    @AfterEach
+    void closeThreads() {
+        threads.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {1.5, 5, 20})
+    void aRequestQueueKeepsTheRateOfTheStore(double load) {
+        int capacity = 100;
+        var pool = new RequestQueue.Pool(
+                threads, 1, () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "not sent"));
+        RequestQueue<Integer, Integer> queue = new RequestQueue<>(pool, 1, content -> 128, batch -> {
+            List<BatchedRequest<Integer, Integer>> sent =
+                    batch.stream().filter(BatchedRequest::claim).toList();
+            pass(Duration.ofSeconds(sent.size()).dividedBy(capacity));
+            sent.forEach(request -> request.answered(request.content()));
+        });
+
+        assertKeepsRate(capacity, load, number -> queue.submit(number, threads.deadlineIn(WAIT)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {1.5, 5, 20})
+    void asynchronousCallsKeepTheRateOfTheStore(double load) throws Exception {
+        int capacity = 20; // of eight request threads
+        Duration roundTrip = Duration.ofMillis(400);
+        LockBackend slow = new DelegatingBackend(MemoryLockBackend.of(MemoryStore.on(clock))) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                if (request.answerWithin().compareTo(roundTrip) < 0) {
+                    pass(request.answerWithin());
+                    throw new LockBackendException(Outcome.UNKNOWN, "no answer in time");
+                }
+                pass(roundTrip);
+                return super.tryAcquire(request);
+            }
+        };
+        LockManager manager = LockManager.of(slow, ManagerOptions.DEFAULTS.withClock(clock));
+        try {
+            assertKeepsRate(capacity, load, number -> manager.lock("order " + number)
+                    .callAsync(WAIT, lease -> CompletableFuture.completedFuture(number)));
+        } finally {
+            clock.join(
+                    clock.fork(() -> {
+                        manager.close();
+                        return true;
+                    }),
+                    Duration.ofMinutes(1));
+        }
+    }
+
+    /** Counts the second half of the time, when the queue is full. */
+    private void assertKeepsRate(int capacity, double load, IntFunction<CompletableFuture<?>> call) {
+        AtomicInteger served = new AtomicInteger();
+        int calls = 0;
+        for (int step = 1; step <= 2 * SECONDS * STEPS_PER_SECOND; step++) {
+            while (calls < load * capacity * step / STEPS_PER_SECOND) {
+                var unused = call.apply(calls++).thenRun(served::incrementAndGet);
+            }
+            clock.advance(Duration.ofSeconds(1).dividedBy(STEPS_PER_SECOND));
+            if (step == SECONDS * STEPS_PER_SECOND) {
+                served.set(0);
+            }
+        }
+        int inTime = served.get();
+        clock.advance(Duration.ofMinutes(1));
+
+        assertThat(inTime).isGreaterThanOrEqualTo(capacity * SECONDS * 9 / 10);
+    }
+
+    private void pass(Duration time) {
+        threads.await(new CompletableFuture<>(), time);
+    }
+}
