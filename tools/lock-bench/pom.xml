@@ -21,6 +21,7 @@
     <locale.check>OFF</locale.check>
     <!-- the versions that Spring Integration needs -->
     <spring.version>7.0.10</spring.version>
+    <spring-boot.version>4.1.3</spring-boot.version>
     <spring-integration.version>7.1.2</spring-integration.version>
     <shedlock.version>7.10.1</shedlock.version>
     <!-- built for Jedis 5.1, and also works with the Jedis of Polylock -->
@@ -70,6 +71,23 @@
         <artifactId>micrometer-observation</artifactId>
         <version>1.17.2</version>
       </dependency>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-starter</artifactId>
+        <version>${spring-boot.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- all candidates log through the JDK -->
+            <groupId>org.springframework.boot</groupId>
+            <artifactId>spring-boot-starter-logging</artifactId>
+          </exclusion>
+          <exclusion>
+            <!-- Redisson brings its own version -->
+            <groupId>org.yaml</groupId>
+            <artifactId>snakeyaml</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -97,6 +115,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-mongodb</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-spring-boot-starter</artifactId>
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>

@@ -12,12 +12,19 @@ enum Candidate {
     POLYLOCK_REDISSON("Polylock through Redisson", StoreType.REDIS, Role.POLYLOCK, PolylockClient::throughRedisson),
     POLYLOCK_REDISSON_CLIENT(
             "Polylock on a Redisson client", StoreType.REDIS, Role.POLYLOCK, PolylockClient::onRedissonClient),
+    LOCKED("@Locked", StoreType.REDIS, Role.POLYLOCK, LockedMethods::open),
     RLOCK("Redisson RLock", StoreType.REDIS, Role.LIBRARY, RedissonLockClient::watched),
+    ASPECT("an aspect on RLock", StoreType.REDIS, Role.LIBRARY, RLockAspect::open),
     FAIR_LOCK("Redisson fair lock", StoreType.REDIS, Role.LIBRARY, RedissonLockClient::fair),
     READ_WRITE_LOCK("Redisson RReadWriteLock", StoreType.REDIS, Role.LIBRARY, RedissonReadWriteClient::open),
     SPRING_REDIS("Spring Integration", StoreType.REDIS, Role.LIBRARY, SpringLockClient::onRedis),
     SHEDLOCK_LETTUCE(
             "ShedLock through Lettuce", StoreType.REDIS, Role.NON_WAITING_LIBRARY, ShedLockClient::throughSpring),
+    SHEDLOCK_CHECKED(
+            "ShedLock through Lettuce, with its owner check",
+            StoreType.REDIS,
+            Role.NON_WAITING_LIBRARY,
+            ShedLockClient::withOwnerCheck),
     SHEDLOCK_JEDIS("ShedLock through Jedis", StoreType.REDIS, Role.NON_WAITING_LIBRARY, ShedLockClient::throughJedis),
     BARE_POSTGRES("bare statements", StoreType.POSTGRESQL, Role.BARE, BareSqlClient::onPostgres),
     POLYLOCK_POSTGRES("Polylock", StoreType.POSTGRESQL, Role.POLYLOCK, PolylockClient::byJdbcUrl),
@@ -49,7 +56,7 @@ enum Candidate {
     }
 
     private interface Opening {
-        LockClient open(String url);
+        LockRunner open(String url);
     }
 
     private final String title;
@@ -91,12 +98,17 @@ enum Candidate {
         return role;
     }
 
+    /** Returns true if the candidate is only a {@link LockRunner}. */
+    boolean isAnnotation() {
+        return this == LOCKED || this == ASPECT;
+    }
+
     boolean waits() {
         return role == Role.POLYLOCK || role == Role.LIBRARY;
     }
 
     /** Opens a client. */
-    LockClient open(String url) {
+    LockRunner open(String url) {
         return opening.open(url);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.bench;
 
+import java.awt.BasicStroke;
 import java.awt.Color;
 import java.awt.Dimension;
 import java.awt.Font;
@@ -25,6 +26,7 @@ import org.jfree.chart.labels.StandardCategoryItemLabelGenerator;
 import org.jfree.chart.plot.CategoryPlot;
 import org.jfree.chart.plot.PlotOrientation;
 import org.jfree.chart.renderer.category.BarRenderer;
+import org.jfree.chart.renderer.category.LineAndShapeRenderer;
 import org.jfree.chart.renderer.category.StandardBarPainter;
 import org.jfree.chart.title.TextTitle;
 import org.jfree.chart.ui.HorizontalAlignment;
@@ -32,20 +34,51 @@ import org.jfree.chart.ui.RectangleInsets;
 import org.jfree.chart.ui.TextAnchor;
 import org.jfree.data.category.DefaultCategoryDataset;
 
-/** Draws the throughput of the busy service as SVG files. */
+/** Draws the throughput of the busy service and of the rush as SVG files. */
 record ChartWriter(Results results, Path directory) {
 
     private static final Color POLYLOCK_COLOUR = new Color(0x1F6FEB);
     private static final Color LIBRARY_COLOUR = new Color(0x9AA4B2);
     private static final Color INK = new Color(0x24292F);
+    private static final List<Color> LINE_COLOURS =
+            List.of(POLYLOCK_COLOUR, new Color(0x2DA44E), new Color(0x8250DF), new Color(0xD1242F), INK);
     private static final Font TEXT = new Font(Font.SANS_SERIF, Font.PLAIN, 13);
     private static final Font TITLE = new Font(Font.SANS_SERIF, Font.BOLD, 16);
     private static final int WIDTH = 760;
     private static final int ROW = 34;
     private static final int AROUND = 70;
 
-    /** Draws a bar for each candidate, the best at the top. */
     void draw(StoreType storeType) throws IOException {
+        drawBusyService(storeType);
+        drawRush(storeType);
+    }
+
+    /** Draws the calls served against the calls offered, if there are several candidates to compare. */
+    private void drawRush(StoreType storeType) throws IOException {
+        DefaultCategoryDataset data = new DefaultCategoryDataset();
+        for (Candidate candidate : Candidate.on(storeType)) {
+            Rush.OFFERED.forEach((metric, offered) -> results.median(Workload.RUSH, candidate, metric)
+                    .ifPresent(served -> data.addValue(served, candidate.title(), offered)));
+        }
+        if (data.getRowCount() > 1) {
+            JFreeChart chart = ChartFactory.createLineChart(
+                    "A rush on one lock, " + storeType.title() + " 2 ms away",
+                    "calls offered per second",
+                    "calls served per second",
+                    data);
+            LineAndShapeRenderer lines = new LineAndShapeRenderer();
+            for (int row = 0; row < LINE_COLOURS.size(); row++) {
+                lines.setSeriesPaint(row, LINE_COLOURS.get(row));
+                lines.setSeriesStroke(row, new BasicStroke(2));
+            }
+            chart.getCategoryPlot().setRenderer(lines);
+            chart.getCategoryPlot().setRangeGridlinePaint(LIBRARY_COLOUR);
+            write("rush-" + storeType + ".svg", chart, WIDTH / 2);
+        }
+    }
+
+    /** Draws a bar for each candidate, the best at the top. */
+    private void drawBusyService(StoreType storeType) throws IOException {
         String title = "200 threads, " + storeType.title() + " 2 ms away: locks per second";
         DefaultCategoryDataset data = new DefaultCategoryDataset();
         Comparator<Candidate> byValue = Comparator.comparingDouble(this::value);

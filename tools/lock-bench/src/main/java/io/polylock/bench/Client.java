@@ -25,7 +25,7 @@ import java.util.logging.Logger;
 final class Client implements AutoCloseable {
 
     private final Candidate candidate;
-    private final Map<String, List<LockClient>> byUrl = new HashMap<>();
+    private final Map<String, List<LockRunner>> byUrl = new HashMap<>();
     private final Queue<AutoCloseable> unfinished = new ArrayDeque<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -70,7 +70,16 @@ final class Client implements AutoCloseable {
 
     /** Clients of the library that share nothing, like those of several processes. They stay open too. */
     List<LockClient> locks(String url, int count) {
-        List<LockClient> open = byUrl.computeIfAbsent(url, first -> new ArrayList<>());
+        return runners(url, count).stream().map(LockClient.class::cast).toList();
+    }
+
+    /** As {@link #locks(String)}, but also for an annotation. */
+    LockRunner runner(String url) {
+        return runners(url, 1).get(0);
+    }
+
+    private List<LockRunner> runners(String url, int count) {
+        List<LockRunner> open = byUrl.computeIfAbsent(url, first -> new ArrayList<>());
         while (open.size() < count) {
             open.add(candidate.open(url));
         }
@@ -105,6 +114,6 @@ final class Client implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdownNow();
-        byUrl.values().forEach(open -> open.forEach(LockClient::close));
+        byUrl.values().forEach(open -> open.forEach(LockRunner::close));
     }
 }

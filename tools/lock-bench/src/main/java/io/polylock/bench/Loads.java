@@ -43,11 +43,11 @@ final class Loads {
     /** Each thread locks a new name each time. */
     static Task busy(String url, int threads, Duration time) {
         return client -> {
-            LockClient locks = client.locks(url);
+            LockRunner locks = client.runner(url);
             Timings timings = new Timings();
             return timings.throughput(repeat(threads, time, start -> {
                 try {
-                    locks.acquire(newName()).release();
+                    locks.run(newName(), () -> {});
                     timings.succeeded(start);
                 } catch (RuntimeException e) {
                     timings.failed(e);
@@ -93,11 +93,11 @@ final class Loads {
     /** One thread locks the same name each time. */
     static Task uncontended(String url, Duration time) {
         return client -> {
-            LockClient locks = client.locks(url);
+            LockRunner locks = client.runner(url);
             String name = newName();
             Timings timings = new Timings();
             repeat(1, time, start -> {
-                locks.acquire(name).release();
+                locks.run(name, () -> {});
                 timings.succeeded(start);
             });
             return Map.of(Metric.P50, timings.millis(50) * 1e3);

@@ -4,13 +4,20 @@ package io.polylock.bench;
 import java.util.OptionalLong;
 
 /** A client of one lock implementation. Thread-safe. */
-interface LockClient extends AutoCloseable {
+interface LockClient extends LockRunner {
 
     /** Acquires a lock. The same thread must release it. A client that cannot wait fails if the lock is taken. */
     HeldLock acquire(String name) throws Exception;
 
     @Override
-    void close();
+    default void run(String name, Runnable work) throws Exception {
+        HeldLock lock = acquire(name);
+        try {
+            work.run();
+        } finally {
+            lock.release();
+        }
+    }
 
     /** A lock that is held. */
     @FunctionalInterface

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.redisson.api.RedissonClient;
 
 /** Polylock with its default settings: renewal, fencing tokens and release signals. */
-record PolylockClient(LockManager locks, Runnable closing) implements ReadWriteClient {
+record PolylockClient(LockManager locks, Runnable closing) implements ReadWriteClient, Rush.Caller {
 
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
@@ -78,6 +78,11 @@ record PolylockClient(LockManager locks, Runnable closing) implements ReadWriteC
 
     Leases acquireAll(List<String> names) throws InterruptedException {
         return locks.acquireAll(names, LONGEST_WAIT);
+    }
+
+    @Override
+    public void runOrTimeOut(String name, Runnable work) throws InterruptedException {
+        locks.lock(name).run(Duration.ofMillis(Rush.WAIT_MILLIS), lease -> work.run());
     }
 
     @Override

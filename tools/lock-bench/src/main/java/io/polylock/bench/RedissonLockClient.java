@@ -6,6 +6,7 @@ import io.polylock.spi.BackendUrl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.redisson.Redisson;
 import org.redisson.RedissonMultiLock;
 import org.redisson.api.RLock;
@@ -13,39 +14,29 @@ import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
 /** The locks of Redisson with its default settings. */
-final class RedissonLockClient implements LockClient {
+final class RedissonLockClient implements LockClient, Rush.Caller {
 
     /** The size of the pool, which is also Redisson's default. */
     static final int CONNECTIONS = 64;
 
     private final List<RedissonClient> clients;
-    private final Acquiring acquiring;
+    private final BiFunction<List<RedissonClient>, String, RLock> locks;
 
-    private interface Acquiring {
-        HeldLock acquire(List<RedissonClient> clients, String name);
-    }
-
-    private RedissonLockClient(List<RedissonClient> clients, Acquiring acquiring) {
+    private RedissonLockClient(List<RedissonClient> clients, BiFunction<List<RedissonClient>, String, RLock> locks) {
         this.clients = clients;
-        this.acquiring = acquiring;
+        this.locks = locks;
     }
 
     /** Renewed by the watchdog, as after {@code lock()}. */
     static LockClient watched(String url) {
-        return new RedissonLockClient(List.of(client(url)), (clients, name) -> {
-            RLock lock = clients.get(0).getLock(name);
-            lock.lock();
-            return lock::unlock;
-        });
+        return new RedissonLockClient(
+                List.of(client(url)), (clients, name) -> clients.get(0).getLock(name));
     }
 
     /** Serves waiting threads in order. */
     static LockClient fair(String url) {
-        return new RedissonLockClient(List.of(client(url)), (clients, name) -> {
-            RLock lock = clients.get(0).getFairLock(name);
-            lock.lock();
-            return lock::unlock;
-        });
+        return new RedissonLockClient(
+                List.of(client(url)), (clients, name) -> clients.get(0).getFairLock(name));
     }
 
     /** One lock on each server of a quorum. */
@@ -54,12 +45,10 @@ final class RedissonLockClient implements LockClient {
         for (BackendUrl.Host host : BackendUrl.parse(url).hosts()) {
             clients.add(client("redis://" + host));
         }
-        return new RedissonLockClient(clients, (all, name) -> {
-            RLock lock = new RedissonMultiLock(
-                    all.stream().map(client -> client.getLock(name)).toArray(RLock[]::new));
-            lock.lock();
-            return lock::unlock;
-        });
+        return new RedissonLockClient(
+                clients,
+                (all, name) -> new RedissonMultiLock(
+                        all.stream().map(client -> client.getLock(name)).toArray(RLock[]::new)));
     }
 
     static RedissonClient client(String url) {
@@ -74,7 +63,14 @@ final class RedissonLockClient implements LockClient {
 
     @Override
     public HeldLock acquire(String name) {
-        return acquiring.acquire(clients, name);
+        RLock lock = locks.apply(clients, name);
+        lock.lock();
+        return lock::unlock;
+    }
+
+    @Override
+    public void runOrTimeOut(String name, Runnable work) throws InterruptedException {
+        Rush.runOrTimeOut(locks.apply(clients, name), work);
     }
 
     @Override

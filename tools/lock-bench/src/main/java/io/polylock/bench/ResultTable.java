@@ -36,6 +36,10 @@ record ResultTable(String title, String description, List<Part> parts) {
                             new Part(Workload.UNCONTENDED, "loopback"),
                             new Part(Workload.UNCONTENDED_DELAYED, "2 ms away"))),
             of(Workload.CONTENDED, "16 threads of one JVM compete for a lock and hold it for 1 ms, on loopback."),
+            of(
+                    Workload.RUSH,
+                    "Calls arrive at a fixed rate, wait for at most 500 ms, and hold the lock for 10 ms. The store is 2 ms away."
+                            + " The figures are the calls served per second."),
             new ResultTable(
                     Workload.MANAGERS_16.title(),
                     "The same, but each thread has its own client, and calls again at once or after a pause of 5 ms. Fairness"

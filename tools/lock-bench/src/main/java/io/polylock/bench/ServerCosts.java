@@ -15,7 +15,7 @@ final class ServerCosts {
     static Map<Metric, Double> waiting(Setup setup, int threads, Duration time) throws Exception {
         String url = setup.store().url();
         String name = Loads.newName();
-        try (LockClient holder = setup.candidate().open(url)) {
+        try (LockClient holder = (LockClient) setup.candidate().open(url)) {
             HeldLock lock = holder.acquire(name);
             try {
                 ServerUsage before = setup.store().usage();
@@ -47,7 +47,7 @@ final class ServerCosts {
         Candidate candidate = setup.candidate();
         try {
             // with a new client, because Redisson's timers of earlier locks would renew these locks too
-            setup.client().run(client -> hold(client, candidate.open(url), count));
+            setup.client().run(client -> hold(client, (LockClient) candidate.open(url), count));
             ServerUsage before = setup.store().usage();
             Pause.of(time);
             ServerUsage used = setup.store().usage().since(before);

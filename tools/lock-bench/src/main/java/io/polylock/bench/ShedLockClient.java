@@ -20,7 +20,7 @@ import redis.clients.jedis.RedisClient;
 
 /**
  * ShedLock never waits, issues no fencing token, and on Redis deletes the key of a released
- * lock without checking the owner.
+ * lock without checking the owner, unless {@code safeUpdate} is set.
  */
 record ShedLockClient(LockProvider locks, Runnable closing) implements LockClient {
 
@@ -35,6 +35,12 @@ record ShedLockClient(LockProvider locks, Runnable closing) implements LockClien
     static LockClient throughSpring(String url) {
         LettuceConnectionFactory connections = SpringLockClient.connections(url);
         return new ShedLockClient(new RedisLockProvider(connections), connections::destroy);
+    }
+
+    static LockClient withOwnerCheck(String url) {
+        LettuceConnectionFactory connections = SpringLockClient.connections(url);
+        return new ShedLockClient(
+                new RedisLockProvider.Builder(connections).safeUpdate(true).build(), connections::destroy);
     }
 
     /** With auto-commit, which saves the round trip of each commit. */

@@ -16,7 +16,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** The lock registries of Spring Integration. */
-record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing) implements LockClient {
+record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing) implements LockClient, Rush.Caller {
 
     private static final long TTL_MILLIS = 30_000;
 
@@ -71,6 +71,11 @@ record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing)
         Lock lock = registry.obtain(name);
         lock.lock();
         return lock::unlock;
+    }
+
+    @Override
+    public void runOrTimeOut(String name, Runnable work) throws InterruptedException {
+        Rush.runOrTimeOut(registry.obtain(name), work);
     }
 
     @Override

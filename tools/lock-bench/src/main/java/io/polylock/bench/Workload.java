@@ -14,6 +14,7 @@ enum Workload {
     BUSY_CALL_ASYNC("A busy service with callAsync"),
     ACQUIRE_ALL("Several locks with acquireAll"),
     CONTENDED("One contended lock"),
+    RUSH("A rush on one lock"),
     UNCONTENDED("An uncontended lock on loopback"),
     UNCONTENDED_DELAYED("An uncontended lock with a delay"),
     WAITING("The cost of waiting"),
@@ -58,6 +59,9 @@ enum Workload {
             Candidate.POLYLOCK_MYSQL,
             Candidate.POLYLOCK_MONGODB);
 
+    private static final Set<Candidate> OTHERS_IN_A_RUSH =
+            Set.of(Candidate.LOCKED, Candidate.RLOCK, Candidate.SPRING_REDIS, Candidate.SPRING_POSTGRES);
+
     private final String title;
 
     Workload(String title) {
@@ -72,7 +76,12 @@ enum Workload {
         if (candidate == Candidate.READ_WRITE_LOCK && this != READ_WRITE) {
             return false;
         }
+        if (candidate.isAnnotation()
+                && !Set.of(BUSY, RUSH, UNCONTENDED, UNCONTENDED_DELAYED).contains(this)) {
+            return false;
+        }
         return switch (this) {
+            case RUSH -> BY_URL.contains(candidate) || OTHERS_IN_A_RUSH.contains(candidate);
             case BUSY -> candidate.role() != Role.BARE;
             case BUSY_CROWD, BUSY_ASYNC, BUSY_CALL_ASYNC, ACQUIRE_ALL -> candidate.role() == Role.POLYLOCK;
             case CONTENDED -> candidate.waits();
@@ -107,6 +116,7 @@ enum Workload {
     /** Returns true if a round that does not count comes first. The four loads of {@link ManagerTurns} share one. */
     boolean hasWarmUpRound() {
         return isTimed()
+                && this != RUSH
                 && this != FIRST_CALL
                 && this != MANAGERS_16_PAUSING
                 && this != MANAGERS_8
@@ -125,6 +135,7 @@ enum Workload {
             case BUSY_CALL_ASYNC -> client.run(Loads.callAsync(delayed, CALLERS, plan.seconds(2)));
             case ACQUIRE_ALL -> client.run(Loads.acquireAll(delayed, plan.seconds(0.25)));
             case CONTENDED -> client.run(Loads.contended(direct, 16, plan.seconds(2)));
+            case RUSH -> client.run(new Rush(delayed, plan.seconds(1.25), plan.seconds(2)));
             case UNCONTENDED -> client.run(Loads.uncontended(direct, plan.seconds(0.6)));
             case UNCONTENDED_DELAYED -> client.run(Loads.uncontended(delayed, plan.seconds(0.25)));
             case WAITING -> ServerCosts.waiting(setup, 100, plan.seconds(8));

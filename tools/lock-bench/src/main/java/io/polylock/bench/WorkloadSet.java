@@ -11,6 +11,7 @@ enum WorkloadSet {
     ASYNC,
     ACQUIRE_ALL,
     CONTENDED,
+    RUSH,
     UNCONTENDED,
     WAITING,
     RENEWAL,
@@ -26,6 +27,7 @@ enum WorkloadSet {
             case ASYNC -> List.of(Workload.BUSY, Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
             case ACQUIRE_ALL -> List.of(Workload.ACQUIRE_ALL);
             case CONTENDED -> List.of(Workload.CONTENDED);
+            case RUSH -> List.of(Workload.RUSH);
             case UNCONTENDED -> List.of(Workload.UNCONTENDED, Workload.UNCONTENDED_DELAYED);
             case WAITING -> List.of(Workload.WAITING);
             case RENEWAL -> List.of(Workload.RENEWAL);

@@ -32,7 +32,11 @@ class BenchIT {
                     assertThat(Loads.busy(url, 2, Duration.ZERO).run(client))
                             .as(candidate.name())
                             .containsEntry(Metric.FAILURES, 0.0);
-                    if (candidate.waits()) {
+                    if (Workload.RUSH.supports(candidate)) {
+                        assertThat(new Rush(url, Duration.ZERO, Duration.ofMillis(10)).run(client))
+                                .containsOnlyKeys(Rush.OFFERED.keySet());
+                    }
+                    if (candidate.waits() && !candidate.isAnnotation()) {
                         // fails if two threads hold the lock at the same time
                         assertThat(Loads.contended(store.url(), 4, Duration.ofMillis(100))
                                         .run(client))
@@ -57,7 +61,7 @@ class BenchIT {
     @CsvSource({"BARE_REDIS, 1", "BARE_POSTGRES, 2"})
     void aStoreCountsOnlyTheScriptsOrStatementsOfItsClients(Candidate bare, long requests) throws Exception {
         try (RunningStore store = bare.store().open(Optional.empty());
-                LockClient locks = bare.open(store.url())) {
+                LockClient locks = (LockClient) bare.open(store.url())) {
             locks.acquire("first").release();
             ServerUsage before = store.usage();
 
