@@ -28,8 +28,6 @@ public final class WaitQueue {
     /** While other managers wait, further hand-overs go only to calls that have waited since before the series. */
     private static final int HANDOVERS_WHILE_OTHERS_WAIT = 3;
 
-    private static final int TIMEOUTS_OF_OVERLOAD = 4;
-
     final LockName name;
     final HeadSchedule headSchedule;
     final TimeoutReason timeoutReason = new TimeoutReason();
@@ -39,15 +37,10 @@ public final class WaitQueue {
     private final Set<Waiter> waiters = new LinkedHashSet<>();
     private final Turns turns;
     private final ReaderAdmission readers = new ReaderAdmission();
+    private final Overload overload = new Overload();
     private Optional<Waiter> asking = Optional.empty();
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
-    private long grants;
-    private long timeouts;
-    private int writers;
-
-    /** Calls are postponed at most once for each grant, because that passes the whole queue. */
-    private long grantsAtPostponement;
 
     WaitQueue(LockName name, EngineSettings engineSettings, Overtime overtime, Turns turns, LockClock clock) {
         this.name = name;
@@ -59,9 +52,7 @@ public final class WaitQueue {
 
     void add(Waiter waiter) {
         waiters.add(waiter);
-        writers += waiter.slot().isRead() ? 0 : 1;
-        waiter.earlierGrants = grants;
-        waiter.earlierTimeouts = timeouts;
+        overload.joined(waiter);
         planRemoval(Optional.empty());
     }
 
@@ -91,7 +82,7 @@ public final class WaitQueue {
 
     /** A waiter has got the lock, by its request or by a hand-over. */
     void granted(Waiter waiter, long now) {
-        grants++;
+        overload.granted();
         if (waiter.slot().isRead()) {
             headSchedule.readerGranted(now);
             readers.granted(waiter);
@@ -116,42 +107,23 @@ public final class WaitQueue {
     /** A waiter is about to leave without the lock. */
     void givesUp(Waiter waiter, long now) {
         if (waiter.remainingNanos(now) <= 0) {
-            timeouts++;
-        }
-    }
-
-    /** Returns whether the queue has served calls while this one waited, and has lost several others to their deadlines. */
-    private boolean isOverloaded(Waiter waiter) {
-        return grantsAhead(waiter) > 0 && timeouts - waiter.earlierTimeouts >= TIMEOUTS_OF_OVERLOAD;
-    }
-
-    /**
-     * Keeps readers and writers alternating under overload. A writer whose turn came at its deadline would leave before the readers have
-     * ended, and let further ones in. So after half of its wait, the queue continues with a writer that has three quarters left, and the
-     * calls between them move to the end, unless they have a longer wait.
-     */
-    private void postponeLateCalls(Waiter writer, long now) {
-        long wait = writer.waitNanos();
-        if (writers < waiters.size()
-                && isOverloaded(writer)
-                && writer.remainingNanos(now) < wait / 2
-                && grants > grantsAtPostponement) {
-            grantsAtPostponement = grants;
-            List<Waiter> late = waiters.stream()
-                    .takeWhile(waiter -> waiter.slot().isRead() || waiter.remainingNanos(now) < wait / 4 * 3)
-                    .filter(waiter -> waiter.remainingNanos(now) < wait)
-                    .toList();
-            late.forEach(waiters::remove);
-            waiters.addAll(late);
+            overload.timedOut();
+            if (waiter.state == State.HANDOVER_PENDING) {
+                overload.answerCameLate();
+            }
         }
     }
 
     /** Removes a waiter. Returns the new first waiter if the old one was removed. */
     Optional<Waiter> remove(Waiter waiter, long now) {
         boolean wasFirst = isFirst(waiter);
-        writers -= waiters.remove(waiter) && !waiter.slot().isRead() ? 1 : 0;
+        if (waiters.remove(waiter)) {
+            overload.left(waiter);
+        }
         if (wasFirst && isWriterFirst()) {
-            postponeLateCalls(first().orElseThrow(), now);
+            List<Waiter> late = overload.callsToPostpone(first().orElseThrow(), waiters, now);
+            late.forEach(waiters::remove);
+            waiters.addAll(late);
         }
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);
@@ -233,7 +205,7 @@ public final class WaitQueue {
         // manager.
         boolean needsFinalCheck = headSchedule.isHeldElsewhere()
                 && !waiter.finalCheckDone
-                && !(isOverloaded(waiter) && waiters.size() > 1);
+                && !(overload.affects(waiter) && waiters.size() > 1);
         if (untilNextRequest < remaining || !needsFinalCheck) {
             return new WaitStep.Pause(Math.min(untilNextRequest, remaining));
         }
@@ -260,6 +232,9 @@ public final class WaitQueue {
         if (isAskingForAll(waiter)) {
             asking = Optional.empty();
             headSchedule.notGranted(result, now);
+        }
+        if (result instanceof AttemptResult.Failed failed && failed.evidence() == AttemptResult.Failed.Evidence.WEAK) {
+            overload.answerCameLate();
         }
         waiter.isAskingAsAdmitted = false;
         readers.notGranted(result);
@@ -335,8 +310,7 @@ public final class WaitQueue {
         return failure;
     }
 
-    /** The number of calls that have got the lock while this one waited behind them. */
     long grantsAhead(Waiter waiter) {
-        return grants - waiter.earlierGrants;
+        return overload.grantsAhead(waiter);
     }
 }

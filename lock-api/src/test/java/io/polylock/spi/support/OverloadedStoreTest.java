@@ -12,10 +12,13 @@ import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
@@ -23,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Requests for different locks arrive faster than the store can answer them. */
+/** Requests arrive faster than the store can answer them. */
 class OverloadedStoreTest {
 
     private static final Duration WAIT = Duration.ofSeconds(1);
@@ -57,9 +60,24 @@ class OverloadedStoreTest {
     @ParameterizedTest
     @ValueSource(doubles = {1.5, 5, 20})
     void asynchronousCallsKeepTheRateOfTheStore(double load) throws Exception {
-        int capacity = 20; // of eight request threads
-        Duration roundTrip = Duration.ofMillis(400);
+        int capacityOfEightThreads = 24;
+        assertManagerKeepsRate(capacityOfEightThreads, load, number -> "order " + number);
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {5, 20})
+    void oneLockKeepsItsRateIfARoundTripIsLongerThanTheOvertime(double load) throws Exception {
+        assertManagerKeepsRate(3, load, number -> "item");
+    }
+
+    private void assertManagerKeepsRate(int capacity, double load, IntFunction<String> name) throws Exception {
+        Duration roundTrip = Duration.ofMillis(330);
         LockBackend slow = new DelegatingBackend(MemoryLockBackend.of(MemoryStore.on(clock))) {
+            @Override
+            public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+                return type == Handover.class ? Optional.empty() : super.feature(type);
+            }
+
             @Override
             public Acquisition tryAcquire(LockRequest request) {
                 if (request.answerWithin().compareTo(roundTrip) < 0) {
@@ -72,7 +90,7 @@ class OverloadedStoreTest {
         };
         LockManager manager = LockManager.of(slow, ManagerOptions.DEFAULTS.withClock(clock));
         try {
-            assertKeepsRate(capacity, load, number -> manager.lock("order " + number)
+            assertKeepsRate(capacity, load, number -> manager.lock(name.apply(number))
                     .callAsync(WAIT, lease -> CompletableFuture.completedFuture(number)));
         } finally {
             clock.join(
