@@ -13,7 +13,6 @@ import io.polylock.internal.call.Calls;
 import io.polylock.internal.call.SeveralLocks;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.EngineSettings;
-import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.leader.Candidates;
@@ -60,8 +59,7 @@ public final class Engine {
         context = EngineContext.of(backend, options, settings);
         lifecycle = new ManagerLifecycle(context.clock());
         startPhase = new StartPhase(context, start);
-        waitQueues =
-                new WaitQueues(context.clock(), context.sharedTimer(), settings, Overtime.of(context.answerWithin()));
+        waitQueues = new WaitQueues(context.clock(), context.sharedTimer(), settings, context.overtime());
         renewals = new RenewalScheduler(context);
         LeaseFactory leaseFactory = new LeaseFactory(context, lifecycle, waitQueues, renewals);
         releaser = new LeaseReleaser(context, lifecycle, waitQueues, leaseFactory);

@@ -8,7 +8,6 @@ import io.polylock.internal.acquire.CallContext;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.LockOptions;
-import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
@@ -85,7 +84,7 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
                             Recipient.startedAt(context.nanoTime()), Optional.empty(), leastTimeLimit, before, start);
                     leases.add(oneLock.acquireOnce(
                             lock.name(), lock.options(), remaining, origin, context.eventPublisher()));
-                    overtime = Durations.max(overtime, overtimeAfter(roundStart, wait, startNanos));
+                    overtime = overtime.isZero() ? overtimeAfter(roundStart, wait, startNanos) : overtime;
                 }
                 roundSize = Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
@@ -102,9 +101,10 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
     private Duration overtimeAfter(long lockStartNanos, Duration wait, long startNanos) {
         long now = context.nanoTime();
         long waitNanos = Checks.saturatedNanos(wait);
-        return now - lockStartNanos > waitNanos / 2
-                ? Duration.ofNanos(Overtime.of(context.answerWithin())
-                        .nanosAfterDeadline(waitNanos, waitNanos - (now - startNanos)))
+        long remainingNanos = waitNanos - (now - startNanos);
+        return waitNanos > 0 && now - lockStartNanos > waitNanos / 2
+                ? Duration.ofNanos(
+                        context.overtime().nanosAfterDeadline(waitNanos, remainingNanos) + Math.max(0, -remainingNanos))
                 : Duration.ZERO;
     }
 

@@ -3,6 +3,7 @@ package io.polylock.internal.context;
 
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.EngineSettings;
+import io.polylock.internal.common.Overtime;
 import io.polylock.internal.concurrent.CompletionPool;
 import io.polylock.internal.concurrent.FutureCompleter;
 import io.polylock.internal.concurrent.ReliableExecutor;
@@ -109,6 +110,10 @@ public record EngineContext(
     /** The time limit of a request that must end within this time. */
     public Duration timeLimit(long remainingNanos) {
         return remainingNanos < answerWithin.toNanos() ? Duration.ofNanos(Math.max(1, remainingNanos)) : answerWithin;
+    }
+
+    public Overtime overtime() {
+        return Overtime.of(answerWithin);
     }
 
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {

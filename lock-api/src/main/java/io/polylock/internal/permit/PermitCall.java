@@ -120,10 +120,15 @@ final class PermitCall implements AcquireSteps {
         return Optional.empty();
     }
 
+    /** The requests after the first one get overtime, because the earlier ones may have used most of a short wait. */
     private long nanosForSearch() {
         long now = now();
         long ofFirstAttempt = waiter.origin().leastFirstTimeLimit().toNanos() - waiter.waitedNanos(now);
-        return hasLeft() ? 0 : Math.max(waiter.remainingNanos(now), ofFirstAttempt);
+        long remaining = waiter.remainingNanos(now);
+        long overtime = remaining > 0 && search.hasAnswer()
+                ? calls.engine().overtime().nanosAfterDeadline(waiter.waitNanos(), remaining)
+                : 0;
+        return hasLeft() ? 0 : Math.max(remaining + overtime, ofFirstAttempt);
     }
 
     /** Shortly before its deadline, the first call lets the queue ask once more for each slot. */

@@ -136,6 +136,10 @@ public final class SlotSearch {
         return next;
     }
 
+    boolean hasAnswer() {
+        return !taken.isEmpty();
+    }
+
     /** Returns whether an acquire request is in flight, or has been granted. Thread-safe. */
     boolean isAsking() {
         return asking;

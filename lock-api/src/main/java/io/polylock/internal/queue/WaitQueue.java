@@ -104,9 +104,9 @@ public final class WaitQueue {
         return Duration.ofNanos(Math.min(remaining, HOLD_BACK_NANOS));
     }
 
-    /** A waiter is about to leave without the lock. */
+    /** A waiter is about to leave without the lock. A short wait that ends behind longer ones is no sign of overload. */
     void givesUp(Waiter waiter, long now) {
-        if (waiter.remainingNanos(now) <= 0) {
+        if (waiter.remainingNanos(now) <= 0 && (isFirst(waiter) || waiter.wasPostponed)) {
             overload.timedOut();
             if (waiter.state == State.HANDOVER_PENDING) {
                 overload.answerCameLate();
@@ -121,9 +121,11 @@ public final class WaitQueue {
             overload.left(waiter);
         }
         if (wasFirst && isWriterFirst()) {
-            List<Waiter> late = overload.callsToPostpone(first().orElseThrow(), waiters, now);
-            late.forEach(waiters::remove);
-            waiters.addAll(late);
+            for (Waiter late : overload.callsToPostpone(first().orElseThrow(), waiters, now)) {
+                late.wasPostponed = true;
+                waiters.remove(late);
+                waiters.add(late);
+            }
         }
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);

@@ -50,8 +50,9 @@ public final class Waiter {
                     Recipient.startedAt(startNanos), Optional.empty(), leastFirstTimeLimit, Duration.ZERO, start);
         }
 
+        /** The wait for a permit follows a search, which has shown whether the store answers. */
         public static Origin onBehalfOf(Recipient recipient, Optional<AttemptResult> lastResult) {
-            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.IN_TIME);
+            return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.LATE);
         }
 
         /** The origin of a wait whose call has already waited for this time. */
@@ -84,6 +85,7 @@ public final class Waiter {
     /** The same for its timeouts. */
     long earlierTimeouts;
 
+    boolean wasPostponed;
     boolean isAskingAsAdmitted;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
@@ -127,7 +129,7 @@ public final class Waiter {
         return options;
     }
 
-    long waitNanos() {
+    public long waitNanos() {
         return waitNanos;
     }
 
