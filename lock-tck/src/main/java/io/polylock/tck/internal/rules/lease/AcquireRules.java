@@ -403,8 +403,9 @@ public abstract class AcquireRules extends RuleGroup {
         // the last undo of a request comes after this time limit, and must come before the rule stops waiting
         LockManager manager =
                 environment().manager(backend, options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2)));
-        Duration wait = Duration.ofMillis(25);
-        for (int round = 0; round < 30; round++) {
+        for (int round = 0; round < 35; round++) {
+            // Overtime is no longer than the wait, so only the shortest waits leave a request too little time.
+            Duration wait = Duration.ofMillis(round < 30 ? 25 : 1);
             LockRequest holder = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
             DistributedLock wanted =
                     environment().lockWithoutRenewal(manager, holder.name().value(), TestTime.LONG_TTL);
@@ -417,7 +418,7 @@ public abstract class AcquireRules extends RuleGroup {
                     return Optional.empty();
                 }
             });
-            Duration moment = wait.minusMillis(3).plusNanos(200_000L * round);
+            Duration moment = round < 30 ? wait.minusMillis(3).plusNanos(200_000L * round) : wait.dividedBy(2);
             time().elapse(moment.minus(time().since(start)));
             assertHeld(other.release(holder));
 
