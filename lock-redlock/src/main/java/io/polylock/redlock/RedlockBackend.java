@@ -215,6 +215,7 @@ public final class RedlockBackend implements LockBackend {
 
     @Override
     public void close() {
+        attempts.close();
         quorum.close();
         events.flush();
         quorum.nodes().forEach(node -> node.backend().close());

@@ -15,6 +15,7 @@ import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Optional;
@@ -132,18 +133,17 @@ public final class AsyncAcquire {
     private void queueRun() {
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            long halfNanos = waiter.remainingNanos(context.nanoTime()) / 2;
-            context.acquireLimiter().execute(slot.get(), () -> endsWithin(halfNanos), this::startRun);
+            long timeNanos = waiter.remainingNanos(context.nanoTime());
+            context.acquireLimiter()
+                    .execute(
+                            slot.get(),
+                            () -> Age.of(waiter.remainingNanos(context.nanoTime()), timeNanos),
+                            this::startRun);
         } else {
             context.stepPool().execute(() -> {
                 var unused = startRun();
             });
         }
-    }
-
-    private boolean endsWithin(long nanos) {
-        long remaining = waiter.remainingNanos(context.nanoTime());
-        return remaining > 0 && remaining < nanos && !ended.get();
     }
 
     /** The future completes at the next pause. Until then, the call keeps its place in the limiter. */

@@ -78,7 +78,10 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
                     Duration before = overtime.isZero()
                             ? wait.minus(remaining)
                             : Duration.ofNanos(context.nanoTime() - startNanos);
-                    Duration leastTimeLimit = overtime.isZero() ? overtime : rest(wait.plus(overtime), startNanos);
+                    Duration leastTimeLimit = overtime.isZero()
+                            ? overtime
+                            : context.timeLimit(
+                                    rest(wait.plus(overtime), startNanos).toNanos());
                     Waiter.Start start = start(before.minusNanos(missedNanos), remaining);
                     Waiter.Origin origin = new Waiter.Origin(
                             Recipient.startedAt(context.nanoTime()), Optional.empty(), leastTimeLimit, before, start);
@@ -103,8 +106,7 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
         long waitNanos = Checks.saturatedNanos(wait);
         long remainingNanos = waitNanos - (now - startNanos);
         return waitNanos > 0 && now - lockStartNanos > waitNanos / 2
-                ? Duration.ofNanos(
-                        context.overtime().nanosAfterDeadline(waitNanos, remainingNanos) + Math.max(0, -remainingNanos))
+                ? Duration.ofNanos(context.overtime().nanosAfterDeadline(waitNanos, 0) + Math.max(0, -remainingNanos))
                 : Duration.ZERO;
     }
 

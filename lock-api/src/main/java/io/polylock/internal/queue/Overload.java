@@ -74,9 +74,12 @@ final class Overload {
             return List.of();
         }
         mayPostpone = false;
-        return waiters.stream()
+        List<Waiter> passed = waiters.stream()
                 .takeWhile(waiter -> waiter.slot().isRead() || waiter.remainingNanos(now) < wait / 4 * 3)
-                .filter(waiter -> waiter.remainingNanos(now) < wait)
+                .toList();
+        boolean hasFreshWriter = passed.size() < waiters.size();
+        return passed.stream()
+                .filter(waiter -> hasFreshWriter && waiter.remainingNanos(now) < wait)
                 .toList();
     }
 }

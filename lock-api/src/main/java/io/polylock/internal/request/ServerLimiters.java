@@ -3,6 +3,7 @@ package io.polylock.internal.request;
 
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.internal.support.RequestLimiter;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -56,24 +56,24 @@ public final class ServerLimiters {
 
     /** Starts a task on the threads when the server of its slot has room. It keeps its place until its future is complete. */
     public void execute(Slot slot, Supplier<? extends CompletableFuture<?>> task) {
-        execute(slot, () -> false, task);
+        execute(slot, () -> Age.FRESH, task);
     }
 
     /**
      * Does the same for a task with a deadline.
      *
-     * @param isLate whether it has waited for half of its time, but not for all of it; must not enter a monitor
+     * @param age must not enter a monitor
      */
-    public void execute(Slot slot, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> task) {
+    public void execute(Slot slot, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
         RequestLimiter first = limiterOf(slot);
-        first.execute(slot.lockName(), isLate, () -> {
+        first.execute(slot.lockName(), age, () -> {
             // The lock may have moved meanwhile, or its server was not known. Its undo would need room on the present
             // server.
             RequestLimiter present = limiterOf(slot);
             if (present.equals(first)) {
                 return task.get();
             }
-            present.execute(slot.lockName(), isLate, task);
+            present.execute(slot.lockName(), age, task);
             return CompletableFuture.completedFuture(true);
         });
     }

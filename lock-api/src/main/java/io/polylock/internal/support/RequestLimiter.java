@@ -2,6 +2,7 @@
 package io.polylock.internal.support;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.spi.LockName;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -19,10 +19,7 @@ import java.util.function.Supplier;
 /**
  * Limits the tasks that run at the same time. The locks with waiting tasks take turns, and the tasks of one lock start in the order of
  * their arrival. A lock gets a further place only while it has fewer than are free, so a busy or blocked one leaves half of them to the
- * others. Thread-safe.
- *
- * <p>While the next task is late, the newest one starts instead. Under overload each task would otherwise start just before its deadline,
- * and the store would work only for requests that are given up.
+ * others. Under overload, {@link QueueOrder} reverses both orders. Thread-safe.
  */
 public final class RequestLimiter {
 
@@ -37,7 +34,7 @@ public final class RequestLimiter {
         }
     }
 
-    private record Task(Share share, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> start) {}
+    private record Task(Share share, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> start) {}
 
     private final Executor threads;
     private final IntSupplier limit;
@@ -47,6 +44,9 @@ public final class RequestLimiter {
 
     @GuardedBy("this")
     private final Deque<Share> turns = new ArrayDeque<>();
+
+    @GuardedBy("this")
+    private final QueueOrder queueOrder = new QueueOrder();
 
     @GuardedBy("this")
     private int running;
@@ -65,18 +65,17 @@ public final class RequestLimiter {
     }
 
     /** Starts a task on the threads when there is room. It keeps its place until its future is complete. */
-    public void execute(LockName lock, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> task) {
-        add(lock, isLate, task);
+    public void execute(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
+        add(lock, age, task);
         startWaiting();
     }
 
-    private synchronized void add(
-            LockName lock, BooleanSupplier isLate, Supplier<? extends CompletableFuture<?>> task) {
+    private synchronized void add(LockName lock, Supplier<Age> age, Supplier<? extends CompletableFuture<?>> task) {
         Share share = shares.computeIfAbsent(lock, Share::new);
         if (share.waiting.isEmpty()) {
             turns.add(share);
         }
-        share.waiting.add(new Task(share, isLate, task));
+        share.waiting.add(new Task(share, age, task));
     }
 
     /** Takes a place for a request of the calling thread, if more are free now than it has taken. */
@@ -88,6 +87,13 @@ public final class RequestLimiter {
         return isFree;
     }
 
+    /** Reports that a task has run out of time. The limiter notices that itself if the task ends at its deadline. */
+    public synchronized void taskExpired() {
+        if (!turns.isEmpty()) {
+            queueOrder.requestExpired();
+        }
+    }
+
     public synchronized int running() {
         return running;
     }
@@ -97,7 +103,11 @@ public final class RequestLimiter {
         running--;
     }
 
-    private synchronized void giveBack(Share share) {
+    private synchronized void giveBack(Task task) {
+        if (task.age.get() == Age.EXPIRED) {
+            taskExpired();
+        }
+        Share share = task.share;
         giveBack();
         if (--share.running == 0 && share.waiting.isEmpty()) {
             shares.remove(share.lock);
@@ -125,16 +135,19 @@ public final class RequestLimiter {
 
     /** The next task, or the end of a running one, starts it again. */
     private synchronized void putBack(Task task) {
-        add(task.share.lock, task.isLate, task.start);
-        giveBack(task.share);
+        add(task.share.lock, task.age, task.start);
+        giveBack(task);
         starting = false;
     }
 
     private synchronized Optional<Task> next() {
         int free = turns.isEmpty() ? 0 : limit.getAsInt() - running;
-        boolean isOverloaded =
-                free > 0 && turns.element().waiting.element().isLate.getAsBoolean();
-        Optional<Task> next = isOverloaded
+        if (turns.isEmpty()) {
+            queueOrder.queueEmptied();
+        }
+        boolean takesNewest = free > 0
+                && queueOrder.takesNewest(turns.element().waiting.element().age.get());
+        Optional<Task> next = takesNewest
                 ? take(free, turns.descendingIterator(), Deque::removeLast)
                 : take(free, turns.iterator(), Deque::removeFirst);
         starting = next.isPresent();
@@ -161,7 +174,7 @@ public final class RequestLimiter {
     private void run(Task task) {
         CompletableFuture<?> unused = Futures.started(() -> task.start.get().thenRun(() -> {}))
                 .whenComplete((done, failure) -> {
-                    giveBack(task.share);
+                    giveBack(task);
                     startWaiting();
                 });
     }

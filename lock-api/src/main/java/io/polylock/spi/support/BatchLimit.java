@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi.support;
 
+import io.polylock.internal.support.AnswerTimes;
+
 /**
  * The number of requests that a store answers in time if they are one batch. A slow store needs longer for a full batch than its
  * requests wait, and would apply all of them in vain. {@link RequestQueue} guards it.
@@ -9,12 +11,10 @@ final class BatchLimit {
 
     private static final int NONE = Integer.MAX_VALUE;
 
-    /** A batch is fast if it takes less than this part of its time. */
-    private static final int FAST_PART = 3;
-
     private static final int GROWTH_PART = 4;
 
     private final int least;
+    private final AnswerTimes times = new AnswerTimes();
     private int requests = NONE;
 
     BatchLimit(int least) {
@@ -29,7 +29,8 @@ final class BatchLimit {
     void batchEnded(int size, long tookNanos, long allowedNanos) {
         if (tookNanos >= allowedNanos && size > least) {
             requests = least;
-        } else if (size >= requests && tookNanos < allowedNanos / FAST_PART) {
+            times.forget();
+        } else if (size >= requests && tookNanos < allowedNanos && times.showRoom(tookNanos, allowedNanos)) {
             requests += requests / GROWTH_PART;
         }
     }

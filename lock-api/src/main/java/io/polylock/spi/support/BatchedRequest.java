@@ -4,6 +4,7 @@ package io.polylock.spi.support;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -144,10 +145,8 @@ public final class BatchedRequest<C, R> {
         failed(isWritten() ? noAnswerInTime() : pool.notSentInTime.get());
     }
 
-    /** Returns true if the request has used more than half of its time. */
-    boolean isLate() {
-        long now = pool.threads.clock().nanoTime();
-        return now - startNanos > deadline.nanos() - now;
+    Age age() {
+        return Age.of(remaining().toNanos(), deadline.nanos() - startNanos);
     }
 
     boolean isDone() {

@@ -3,6 +3,7 @@ package io.polylock.spi.support;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.QueueOrder;
 import io.polylock.spi.Deadline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,8 +27,7 @@ import java.util.function.ToIntFunction;
  *   <li>Further requests wait in the queue.
  *   <li>A sender takes its share of them, runs it as one batch, and repeats that until the queue is empty. Senders have
  *       threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
- *   <li>While the oldest request has used half of its time, senders take the newest ones. Under overload it
- *       would otherwise send each request just before its deadline, and get no answer in time.
+ *   <li>Once requests expire, senders take smaller batches, and the newest requests while the oldest has used half of its time.
  * </ol>
  *
  * @param <C> the content of a request
@@ -57,6 +57,7 @@ public final class RequestQueue<C, R> {
     // guarded by this
     private final Deque<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
     private final BatchLimit batchLimit = new BatchLimit(LEAST_SHARE);
+    private final QueueOrder order = new QueueOrder();
     private int onCallerThreads;
     private int inBatches;
     private int batches;
@@ -244,10 +245,21 @@ public final class RequestQueue<C, R> {
     }
 
     private synchronized boolean offer(BatchedRequest<C, R> request) {
-        while (!waiting.isEmpty() && waiting.element().isDone()) {
+        dropEnded();
+        return waiting.size() < CAPACITY && waiting.add(request);
+    }
+
+    /** An expired request gets its failure from its caller or its timer. */
+    private synchronized void dropEnded() {
+        while (!waiting.isEmpty()) {
+            if (waiting.element().age() == QueueOrder.Age.EXPIRED) {
+                order.requestExpired();
+            } else if (!waiting.element().isDone()) {
+                return;
+            }
             waiting.remove();
         }
-        return waiting.size() < CAPACITY && waiting.add(request);
+        order.queueEmptied();
     }
 
     private void startSender() {
@@ -306,7 +318,11 @@ public final class RequestQueue<C, R> {
             synchronized (this) {
                 inBatches -= batch.size();
                 batches--;
-                batchLimit.batchEnded(batch.size(), pool.threads.clock().nanoTime() - startNanos, allowedNanos);
+                long tookNanos = pool.threads.clock().nanoTime() - startNanos;
+                batchLimit.batchEnded(batch.size(), tookNanos, allowedNanos);
+                if (tookNanos >= allowedNanos) {
+                    order.requestExpired();
+                }
             }
         }
     }
@@ -316,13 +332,15 @@ public final class RequestQueue<C, R> {
      * another. An empty batch ends the sender. A short queue is left to the usual senders, if they all have a batch under way.
      */
     private synchronized List<BatchedRequest<C, R>> nextBatch() {
+        dropEnded();
         int share = Math.min(batchLimit.requests(), (waiting.size() + inBatches + senders - 1) / senders);
         boolean isSurplus = batches >= USUAL_SENDERS && waiting.size() < LEAST_SHARE;
-        boolean isOverloaded = !waiting.isEmpty() && waiting.element().isLate();
+        boolean takesNewest =
+                !waiting.isEmpty() && order.takesNewest(waiting.element().age());
         List<BatchedRequest<C, R>> batch = isSurplus
                 ? List.of()
                 : takeBatch(
-                        isOverloaded ? waiting.descendingIterator() : waiting.iterator(), Math.max(LEAST_SHARE, share));
+                        takesNewest ? waiting.descendingIterator() : waiting.iterator(), Math.max(LEAST_SHARE, share));
         inBatches += batch.size();
         if (batch.isEmpty()) {
             senders--;

@@ -30,7 +30,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -235,14 +234,15 @@ class AcquireAsyncTest {
             engineFixture.blockFor(Duration.ofMillis(1_500));
             throw ScriptedBackend.noAnswer();
         });
-        // two for each thread that sends requests, and one more
-        List<CompletableFuture<Lease>> calls = IntStream.range(0, 17)
-                .mapToObj(i -> engineFixture.manager.lock("other " + i).acquireAsync(Duration.ZERO))
-                .toList();
+        for (int i = 0; i < 16; i++) { // two for each thread that sends requests
+            CompletableFuture<Lease> unused =
+                    engineFixture.manager.lock("other " + i).acquireAsync(Duration.ZERO);
+        }
+        CompletableFuture<Lease> last = async(Duration.ZERO);
 
         engineFixture.clock.advance(EngineFixture.TIMEOUT);
 
-        failsWith(calls.get(8), LockBackendException.class); // Of the late calls, the newest are sent.
+        failsWith(last, LockBackendException.class);
         engineFixture.clock.advance(MINUTE);
         assertThat(engineFixture.backend.acquires).hasSize(16);
         assertThat(ScriptedBackend.last(engineFixture.backend.acquires)

@@ -17,12 +17,14 @@ import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -45,14 +47,8 @@ class OverloadedStoreTest {
     @ValueSource(doubles = {1.5, 5, 20})
     void aRequestQueueKeepsTheRateOfTheStore(double load) {
         int capacity = 100;
-        var pool = new RequestQueue.Pool(
-                threads, 1, () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "not sent"));
-        RequestQueue<Integer, Integer> queue = new RequestQueue<>(pool, 1, content -> 128, batch -> {
-            List<BatchedRequest<Integer, Integer>> sent =
-                    batch.stream().filter(BatchedRequest::claim).toList();
-            pass(Duration.ofSeconds(sent.size()).dividedBy(capacity));
-            sent.forEach(request -> request.answered(request.content()));
-        });
+        RequestQueue<Integer, Integer> queue =
+                newQueue(128, size -> Duration.ofSeconds(size).dividedBy(capacity));
 
         assertKeepsRate(capacity, load, number -> queue.submit(number, threads.deadlineIn(WAIT)));
     }
@@ -68,6 +64,41 @@ class OverloadedStoreTest {
     @ValueSource(doubles = {5, 20})
     void oneLockKeepsItsRateIfARoundTripIsLongerThanTheOvertime(double load) throws Exception {
         assertManagerKeepsRate(3, load, number -> "item");
+    }
+
+    @Test
+    void aStallThatIsShorterThanTheTimeLimitFailsNoRequest() {
+        AtomicInteger batches = new AtomicInteger();
+        RequestQueue<Integer, Integer> queue =
+                newQueue(RequestQueue.MOST_BYTES, size -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 800 : 9));
+        List<CompletableFuture<Integer>> replies = new ArrayList<>();
+
+        assertKeepsRate(100, 1, number -> {
+            replies.add(queue.submit(number, threads.deadlineIn(WAIT)));
+            return replies.get(number);
+        });
+
+        assertThat(replies).noneMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void batchesGrowAgainOnADistantStore() {
+        AtomicInteger batches = new AtomicInteger();
+        RequestQueue<Integer, Integer> queue =
+                newQueue(1, size -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 1_500 : 400));
+
+        assertKeepsRate(500, 1, number -> queue.submit(number, threads.deadlineIn(WAIT)));
+    }
+
+    private RequestQueue<Integer, Integer> newQueue(int bytes, IntFunction<Duration> timeOfBatch) {
+        var pool = new RequestQueue.Pool(
+                threads, 1, () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "not sent"));
+        return new RequestQueue<>(pool, 1, content -> bytes, batch -> {
+            List<BatchedRequest<Integer, Integer>> sent =
+                    batch.stream().filter(BatchedRequest::claim).toList();
+            pass(timeOfBatch.apply(sent.size()));
+            sent.forEach(request -> request.answered(request.content()));
+        });
     }
 
     private void assertManagerKeepsRate(int capacity, double load, IntFunction<String> name) throws Exception {

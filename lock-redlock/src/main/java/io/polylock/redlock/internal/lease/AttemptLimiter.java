@@ -3,43 +3,52 @@ package io.polylock.redlock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.AnswerTimes;
 import io.polylock.internal.support.Futures;
+import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.internal.support.RequestLimiter;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
  * Limits the attempts in flight once the nodes cannot answer all of them in time. Each node would otherwise answer other attempts, so that
  * few get a majority, and the rest would have to be released again. Thread-safe.
  *
- * <p>There is no limit at first. Each attempt that runs out of time lowers it by one, and each fast one raises it. It ends when no attempt
- * is left.
+ * <p>There is no limit at first. Each attempt that runs out of time sets it below the number in flight, and each fast one raises it by
+ * one. It ends when no attempt is left.
  */
 public final class AttemptLimiter {
 
     private static final int NO_LIMIT = Integer.MAX_VALUE;
     private static final int LEAST_LIMIT = 32;
 
-    /** An attempt is fast if it takes less than this part of its time. */
-    private static final int FAST_PART = 4;
-
     private final LockClock clock;
-    private final LockClock.Workers timer;
+    private final LockClock.Workers workers;
     private final Function<LockRequest, CompletableFuture<Acquisition>> attempt;
-    private final RequestLimiter queue = new RequestLimiter(Runnable::run, this::limit);
+    private final RequestLimiter queue;
+
+    /** One for each waiting attempt. It completes with the nanoseconds that are left. */
+    private final Set<CompletableFuture<Long>> turns = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean isClosed;
 
     // changed inside the monitor
     private volatile int limit = NO_LIMIT;
     private int open;
+    private final AnswerTimes times = new AnswerTimes();
 
     public AttemptLimiter(
-            LockClock clock, LockClock.Workers timer, Function<LockRequest, CompletableFuture<Acquisition>> attempt) {
+            LockClock clock, LockClock.Workers workers, Function<LockRequest, CompletableFuture<Acquisition>> attempt) {
         this.clock = clock;
-        this.timer = timer;
+        this.workers = workers;
+        this.queue = new RequestLimiter(workers.lane("attempt", 1), () -> limit);
         this.attempt = attempt;
     }
 
@@ -50,23 +59,36 @@ public final class AttemptLimiter {
                 .whenComplete((answer, failure) -> closed());
     }
 
+    /** Fails the attempts that have not started. */
+    public void close() {
+        isClosed = true;
+        turns.forEach(turn -> turn.complete(0L));
+    }
+
     private CompletableFuture<Acquisition> enqueue(LockRequest request) {
         long timeNanos = request.answerWithin().toNanos();
         long endNanos = clock.nanoTime() + timeNanos;
-        CompletableFuture<Duration> turn = new CompletableFuture<>();
-        CompletableFuture<Acquisition> answer = turn.thenCompose(left -> start(request.withAnswerWithin(left)));
-        LockClock.Scheduled timeout =
-                timer.after(request.answerWithin(), () -> turn.completeExceptionally(notSent(request)));
-        queue.execute(request.name(), () -> !turn.isDone() && endNanos - clock.nanoTime() < timeNanos / 2, () -> {
+        CompletableFuture<Long> turn = new CompletableFuture<>();
+        LockClock.Scheduled timeout = workers.after(request.answerWithin(), () -> turn.complete(0L));
+        turns.add(turn);
+        CompletableFuture<Acquisition> answer = turn.thenCompose(leftNanos -> {
+            turns.remove(turn);
             timeout.cancel();
-            long leftNanos = endNanos - clock.nanoTime();
-            if (leftNanos > 0) {
-                turn.complete(Duration.ofNanos(leftNanos));
-            } else {
-                turn.completeExceptionally(notSent(request));
-            }
-            return answer;
+            return leftNanos > 0 && !isClosed
+                    ? start(request.withAnswerWithin(Duration.ofNanos(leftNanos)))
+                    : CompletableFuture.failedFuture(notSent(request));
         });
+        try {
+            queue.execute(request.name(), () -> Age.of(endNanos - clock.nanoTime(), timeNanos), () -> {
+                turn.complete(endNanos - clock.nanoTime());
+                return answer;
+            });
+        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+            turn.complete(0L);
+        }
+        if (isClosed) {
+            turn.complete(0L);
+        }
         return answer;
     }
 
@@ -77,22 +99,19 @@ public final class AttemptLimiter {
             long tookNanos = clock.nanoTime() - startNanos;
             if (failure != null && tookNanos > timeNanos / 2) {
                 lowerLimit();
-            } else if (failure == null && tookNanos < timeNanos / FAST_PART) {
-                raiseLimit();
+                queue.taskExpired();
+            } else if (failure == null) {
+                raiseLimit(tookNanos, timeNanos);
             }
         });
-    }
-
-    private int limit() {
-        return limit;
     }
 
     private synchronized void lowerLimit() {
         limit = Math.max(LEAST_LIMIT, Math.min(limit, open) - 1);
     }
 
-    private synchronized void raiseLimit() {
-        limit = limit < open ? limit + 1 : limit;
+    private synchronized void raiseLimit(long tookNanos, long timeNanos) {
+        limit = times.showRoom(tookNanos, timeNanos) && limit < open ? limit + 1 : limit;
     }
 
     private synchronized void opened() {
@@ -100,13 +119,15 @@ public final class AttemptLimiter {
     }
 
     private synchronized void closed() {
-        limit = --open == 0 ? NO_LIMIT : limit;
+        if (--open == 0) {
+            limit = NO_LIMIT;
+            times.forget();
+        }
     }
 
     private static LockBackendException notSent(LockRequest request) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "lock '" + request.name() + "': the quorum did not answer the requests before this one within "
-                        + request.answerWithin());
+                "lock '" + request.name() + "': the quorum was busy with other requests, so this one was not sent");
     }
 }

@@ -64,6 +64,21 @@ class AttemptLimiterTest {
         assertThat(inFlight).hasSize(1_000);
     }
 
+    @Test
+    void closingFailsTheWaitingAttempts() {
+        run(50, 50);
+        List<CompletableFuture<Acquisition>> open =
+                answers.stream().filter(answer -> !answer.isDone()).toList();
+        inFlight.removeIf(CompletableFuture::isDone);
+
+        limiter.close();
+
+        assertThat(open)
+                .hasSizeGreaterThan(inFlight.size())
+                .filteredOn(answer -> !answer.isDone())
+                .hasSameSizeAs(inFlight);
+    }
+
     private void run(int steps, int attemptsPerStep) {
         for (int step = 0; step < steps; step++) {
             for (int i = 0; i < attemptsPerStep; i++) {
