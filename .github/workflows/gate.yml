@@ -16,10 +16,9 @@ jobs:
       fail-fast: false
       matrix:
         suite: [gate, failover, versions, search, tools, long]
-        java: [17]
-        include:
-          - suite: gate
-            java: 25
+        java: [17, 25]
+    env:
+      SOAK_SECONDS: 60
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5

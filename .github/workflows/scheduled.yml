@@ -30,6 +30,7 @@ jobs:
             tests: RedisLockBackendTckIT,JdbcLockBackendTckIT
           - setting: POLYLOCK_SERVERS=docker
             tests: MongoTckIT
+            tags: mongodb
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -43,7 +44,7 @@ jobs:
         run: micromamba create -y -p "$RUNNER_TEMP/store" -c conda-forge tzdata '${{ matrix.package }}'
       - run: echo "${{ matrix.setting }}" >>"$GITHUB_ENV"
       - run: >-
-          mvn -B -ntp verify '-Dgroups=!twenty-jvms'
+          mvn -B -ntp verify "-Dgroups=${{ matrix.tags || '!twenty-jvms' }}"
           -pl lock-redis-simple,lock-redisson,lock-jdbc,lock-mongodb -am
           -Dtest=none -Dit.test=${{ matrix.tests }}
           -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false

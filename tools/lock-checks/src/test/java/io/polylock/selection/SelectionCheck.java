@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code selected TAGS...} discovers all tests, and requires that one of the tag expressions selects each.
- *   <li>{@code reported TAGS} requires a report of each discovered test that the expression selects.
+ *   <li>{@code reported TAGS CLASSES} requires a report of each discovered test that the expression and the pattern select.
  * </ul>
  */
 public final class SelectionCheck {
@@ -33,7 +33,7 @@ public final class SelectionCheck {
         List<String> findings =
                 switch (args[0]) {
                     case "selected" -> unselected(discover(), List.of(args).subList(1, args.length));
-                    case "reported" -> checkReports(args[1]);
+                    case "reported" -> checkReports(args[1], args[2]);
                     default -> List.of("the command must be selected or reported, but was " + args[0]);
                 };
         findings.forEach(System.err::println);
@@ -51,10 +51,10 @@ public final class SelectionCheck {
         return tests;
     }
 
-    private static List<String> checkReports(String tags) throws IOException {
+    private static List<String> checkReports(String tags, String classes) throws IOException {
         List<TestMethod> selected = Files.readAllLines(DISCOVERED).stream()
                 .map(TestMethod::parse)
-                .filter(test -> test.isSelectedBy(tags))
+                .filter(test -> test.isSelectedBy(tags) && test.testClass().matches(classes))
                 .toList();
         TestReports reports = new TestReports(find(".*/target/[^/]*-reports/TEST-.*\\.xml"));
         System.out.println("-- " + selected.size() + " test methods; the slowest classes: " + reports.slowestClasses());
