@@ -14,7 +14,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs one row of {@link OperationsIT} each for Sentinel, Cluster and PostgreSQL. */
 @Tag("gate")
-@Execution(ExecutionMode.CONCURRENT)
 class CommonFailoversIT {
 
     private static final Set<String> NAMES = Set.of(
@@ -23,6 +22,7 @@ class CommonFailoversIT {
             "PostgreSQL, synchronous standby: primary cut off with one client, promotion after 5 s");
 
     @TestFactory
+    @Execution(ExecutionMode.CONCURRENT)
     Stream<DynamicTest> failovers() {
         List<Row<?>> rows =
                 Rows.all().filter(row -> NAMES.contains(row.toString())).toList();

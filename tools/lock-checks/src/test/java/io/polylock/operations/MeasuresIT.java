@@ -22,17 +22,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Shows that each measure of a trial notices a faulty backend, on a real Redis server that the procedure leaves alone. */
 @Tag("failover")
-@Execution(ExecutionMode.CONCURRENT)
 class MeasuresIT {
 
     private static final Expected EXPECTED = Expected.noHarm(4);
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void aCorrectBackendPasses() {
         assertThat(violations(Defect.NONE, 1, Defect.NONE)).isEmpty();
     }
 
     @ParameterizedTest
+    @Execution(ExecutionMode.CONCURRENT)
     @CsvSource({
         "FALLING_TOKENS, 1, NONE, tokens out of order",
         "NO_RENEWALS, 1, NO_RENEWALS, leases lost",
@@ -47,6 +48,7 @@ class MeasuresIT {
 
     /** Each trial has two defects, because it takes long to see that a mode starves. */
     @ParameterizedTest
+    @Execution(ExecutionMode.CONCURRENT)
     @CsvSource({"OLD_READ_TOKENS, outdated readers, NO_HOLD_BACK, WRITE", "UNSEEN_READERS, overlaps, NO_READS, READ"})
     void faultyReadLeasesFail(Defect during, String measure, Defect afterwards, LockMode starved) {
         assertThat(violations(during, 5, afterwards))
@@ -55,6 +57,7 @@ class MeasuresIT {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void overlapsAreExpectedOnlyIfTheStoreMayLoseTheGrant() {
         Result result = run(Defect.SHORT_TTL, 6, Defect.NONE);
 
@@ -67,6 +70,7 @@ class MeasuresIT {
     }
 
     @Test
+    @Execution(ExecutionMode.CONCURRENT)
     void failedTriesAreExpectedOnlyIfThereMayBeAnOutage() {
         Result result = run(Defect.NO_GRANTS, 1, Defect.NONE);
 
