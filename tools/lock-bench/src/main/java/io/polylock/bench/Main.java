@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Compares the speed of Polylock and other lock libraries on real servers, which it starts.",
             "",
-            "It takes about 35 minutes. Run nothing else on the machine."
+            "It takes about 45 minutes. Run nothing else on the machine."
         },
         mixinStandardHelpOptions = true)
 final class Main implements Callable<Integer> {
@@ -51,9 +51,9 @@ final class Main implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             paramLabel = "SET",
-            description =
-                    "The workloads: ${COMPLETION-CANDIDATES}; all by default. Cost stands for an uncontended lock"
-                            + " on loopback, waiting and renewal; async for the busy service without its run with 2,000 threads.")
+            description = "The workloads: ${COMPLETION-CANDIDATES}; all by default. Cost stands for an uncontended lock"
+                    + " on loopback, waiting and renewal; async for the busy service without its run with 2,000 threads;"
+                    + " blocking for its run with 200 threads.")
     private List<WorkloadSet> workloads = List.of(WorkloadSet.ALL);
 
     @Option(

@@ -8,6 +8,7 @@ import java.util.Locale;
 enum WorkloadSet {
     ALL,
     BUSY,
+    BLOCKING,
     ASYNC,
     ACQUIRE_ALL,
     CONTENDED,
@@ -24,6 +25,7 @@ enum WorkloadSet {
         return switch (this) {
             case ALL -> List.of(Workload.values());
             case BUSY -> List.of(Workload.BUSY, Workload.BUSY_CROWD, Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
+            case BLOCKING -> List.of(Workload.BUSY);
             case ASYNC -> List.of(Workload.BUSY, Workload.BUSY_ASYNC, Workload.BUSY_CALL_ASYNC);
             case ACQUIRE_ALL -> List.of(Workload.ACQUIRE_ALL);
             case CONTENDED -> List.of(Workload.CONTENDED);

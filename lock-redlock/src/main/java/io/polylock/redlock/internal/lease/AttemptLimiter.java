@@ -34,8 +34,8 @@ public final class AttemptLimiter {
     private final Function<LockRequest, CompletableFuture<Acquisition>> attempt;
     private final RequestLimiter queue;
 
-    /** One for each waiting attempt. It completes with the nanoseconds that are left. */
-    private final Set<CompletableFuture<Long>> turns = ConcurrentHashMap.newKeySet();
+    /** For each waiting attempt, the action that fails it. */
+    private final Set<Runnable> waiting = ConcurrentHashMap.newKeySet();
 
     private volatile boolean isClosed;
 
@@ -62,17 +62,18 @@ public final class AttemptLimiter {
     /** Fails the attempts that have not started. */
     public void close() {
         isClosed = true;
-        turns.forEach(turn -> turn.complete(0L));
+        waiting.forEach(Runnable::run);
     }
 
     private CompletableFuture<Acquisition> enqueue(LockRequest request) {
         long timeNanos = request.answerWithin().toNanos();
         long endNanos = clock.nanoTime() + timeNanos;
         CompletableFuture<Long> turn = new CompletableFuture<>();
-        LockClock.Scheduled timeout = workers.after(request.answerWithin(), () -> turn.complete(0L));
-        turns.add(turn);
+        Runnable giveUp = () -> turn.complete(0L);
+        LockClock.Scheduled timeout = workers.after(request.answerWithin(), giveUp);
+        waiting.add(giveUp);
         CompletableFuture<Acquisition> answer = turn.thenCompose(leftNanos -> {
-            turns.remove(turn);
+            waiting.remove(giveUp);
             timeout.cancel();
             return leftNanos > 0 && !isClosed
                     ? start(request.withAnswerWithin(Duration.ofNanos(leftNanos)))
@@ -84,10 +85,10 @@ public final class AttemptLimiter {
                 return answer;
             });
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            turn.complete(0L);
+            giveUp.run();
         }
         if (isClosed) {
-            turn.complete(0L);
+            giveUp.run();
         }
         return answer;
     }
