@@ -20,7 +20,10 @@ import java.util.function.BiFunction;
  */
 record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
 
-    /** Asks all nodes. After a majority has answered, a silent node is waited for as long as the patience. */
+    /**
+     * Asks all nodes. After a majority has answered, a silent node is waited for as long as the patience, but only for the node deadline
+     * if its answer cannot save the lease.
+     */
     static CompletableFuture<OwnershipCount> ask(
             Quorum quorum,
             Duration within,
@@ -30,7 +33,7 @@ record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
                 send,
                 answers -> new OwnershipCount(quorum, answers).isDecided(),
                 answers -> new OwnershipCount(quorum, answers).isLost()
-                        ? Optional.of(patience)
+                        ? Optional.of(quorum.rules().nodeDeadline())
                         : quorum.afterAskingAll(answers, patience));
         return quorum.ask(quorum.nodes(), within, question).thenApply(answers -> new OwnershipCount(quorum, answers));
     }
