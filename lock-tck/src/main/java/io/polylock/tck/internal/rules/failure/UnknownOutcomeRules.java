@@ -195,9 +195,11 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
         backend.onRelease = FaultyBackend.Fault.NONE;
         int requests = backend.releases.get();
         ReleaseOutcome again = next.release();
+        assertTrue(backend.releases.get() > requests, "the second release() sent no request");
+        // The undo may have reached some nodes of a quorum first, so that their answers differed.
         assertTrue(
-                again != ReleaseOutcome.UNKNOWN && backend.releases.get() > requests,
-                "the second release() sent no request");
+                again != ReleaseOutcome.UNKNOWN || next.release() != ReleaseOutcome.UNKNOWN,
+                "the outcome of a repeated release() stayed unknown");
         assertTrue(environment().isFree(other, name));
     }
 

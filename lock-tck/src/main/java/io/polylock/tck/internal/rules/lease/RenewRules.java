@@ -290,8 +290,10 @@ public abstract class RenewRules extends RuleGroup {
 
     /** Releases the lock if the renewal may have been in time, so that the successor gets it. */
     private static void renewAndRelease(LockBackend backend, LockRequest late) {
-        Optional<Ownership> renewed =
-                ownershipIfAnswered(() -> backend.renew(late.withTtl(TestTime.LONG_TTL.multipliedBy(2))));
+        // A quorum with split answers waits for a hanging node, and must stop that before the successor gives up.
+        LockRequest renewal =
+                late.withTtl(TestTime.LONG_TTL.multipliedBy(2)).withAnswerWithin(TestTime.TIMEOUT.dividedBy(5));
+        Optional<Ownership> renewed = ownershipIfAnswered(() -> backend.renew(renewal));
         if (renewed.orElse(Ownership.HELD) == Ownership.HELD) {
             Object unused = ownershipIfAnswered(() -> backend.release(late));
         }
