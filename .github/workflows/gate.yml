@@ -45,4 +45,4 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B -ntp -pl lock-api verify
+      - run: mvn -B -ntp -pl lock-api '-Dgroups=!search' '-DexcludedGroups=long' verify

@@ -16,9 +16,11 @@ import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs {@code polylock.simulation.seeds} seeds, or the one of {@code polylock.simulation.seed} with its whole trace. */
+@Tag("gate")
 class EngineSimulationTest {
 
     private static final long SEEDS = Long.getLong("polylock.simulation.seeds", 1_000);
