@@ -34,7 +34,7 @@ final class Ledger {
     /**
      * A time in which a lock was open.
      *
-     * @param expired the grant whose TTL ended at its start, if there was no release
+     * @param expired the grant whose TTL ended at its start or last before it, if there was no release
      */
     record Gap(long start, long end, Optional<Grant> expired) {}
 
@@ -123,13 +123,14 @@ final class Ledger {
                 .filter(one -> slots.contains(one.slot))
                 .map(one -> new Taken(one.start, one.end, Optional.empty()));
         List<Gap> gaps = new ArrayList<>();
-        Taken last = new Taken(start, start, Optional.empty());
+        Taken last = new Taken(Long.MIN_VALUE, Long.MIN_VALUE, Optional.empty());
         Taken now = new Taken(world.now(), world.now(), Optional.empty());
         for (Taken next : Stream.concat(Stream.concat(byGrants, others), Stream.of(now))
                 .sorted(Comparator.comparingLong(Taken::start))
                 .toList()) {
-            if (next.start > last.end) {
-                gaps.add(new Gap(/* start= */ last.end, /* end= */ next.start, last.expired));
+            long open = Math.max(start, last.end);
+            if (next.start > open) {
+                gaps.add(new Gap(/* start= */ open, /* end= */ next.start, last.expired));
             }
             last = next.end > last.end ? next : last;
         }

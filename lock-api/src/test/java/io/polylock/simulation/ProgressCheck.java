@@ -141,15 +141,22 @@ final class ProgressCheck {
     }
 
     private long allowedTime(Call call, Ledger.Gap gap) {
+        Optional<Grant> expired =
+                gap.expired().filter(grant -> grant.end > call.start || waitsBehindCallFrom(grant.end, call));
         boolean holderWasUnknown =
-                gap.expired().filter(grant -> !isKnownToQueue(call, grant)).isPresent();
+                expired.filter(grant -> !isKnownToQueue(call, grant)).isPresent();
         if (!world.disturbances.isEmpty() || (holderWasUnknown && world.setup.has(ReleaseSignals.class))) {
             return SAFETY_POLL;
         }
         boolean polls = !world.setup.has(ReleaseSignals.class)
                 || mayComeTooLate()
-                || gap.expired().filter(grant -> grant.mode == LockMode.READ).isPresent();
+                || expired.filter(grant -> grant.mode == LockMode.READ).isPresent();
         return polls ? LONGEST_POLL : LONGEST_PAUSE;
+    }
+
+    /** A call that joins a queue does not ask, so it also waits for the poll that finds an earlier expiry. */
+    private boolean waitsBehindCallFrom(long time, Call call) {
+        return callsSince(call.start, call).anyMatch(other -> other.start < time);
     }
 
     /** A queue does not learn from the answer to a call that skips it. */
