@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
+import java.time.Duration;
 import io.polylock.internal.common.EngineSettings;
 
 /**
@@ -27,8 +28,12 @@ public record HandoverSeries(int handovers, long startNanos) {
 
     /** Returns whether one more hand-over is within the limits. */
     public boolean mayContinue(long nowNanos, EngineSettings engineSettings) {
-        boolean withinLimits = handovers < engineSettings.handovers().max()
-                && nowNanos - startNanos < engineSettings.handovers().maxTime().toNanos();
+        return mayContinue(nowNanos, engineSettings, engineSettings.handovers().maxTime());
+    }
+
+    /** The same with another limit for the time between the first hand-over and the last one. */
+    public boolean mayContinue(long nowNanos, EngineSettings engineSettings, Duration maxTime) {
+        boolean withinLimits = handovers < engineSettings.handovers().max() && nowNanos - startNanos < maxTime.toNanos();
         return handovers == 0 || withinLimits;
     }
 }

@@ -28,6 +28,8 @@ public final class WaitQueue {
     /** While other managers wait, further hand-overs go only to calls that have waited since before the series. */
     private static final int HANDOVERS_WHILE_OTHERS_WAIT = 3;
 
+    private static final int SERIES_FACTOR_IN_RUSH = 5;
+
     final LockName name;
     final HeadSchedule headSchedule;
     final TimeoutReason timeoutReason = new TimeoutReason();
@@ -258,11 +260,17 @@ public final class WaitQueue {
         boolean isTurnOver = series.handovers() >= HANDOVERS_WHILE_OTHERS_WAIT
                 && headSchedule.takesTurns()
                 && !turns.assumesDeadManager();
-        return series.mayContinue(now, engineSettings)
-                && firstInTime(now)
+        return firstInTime(now)
+                        .filter(next -> series.mayContinue(now, engineSettings, longestSeries(next)))
                         .filter(next -> !next.slot().isRead())
                         .filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
                         .isPresent();
+    }
+
+    /** The end of a series costs a round trip, which an overloaded queue saves while the store reports no other manager. */
+    private Duration longestSeries(Waiter next) {
+        boolean isAloneInRush = overload.affects(next) && headSchedule.hasSignals() && !turns.isShared();
+        return engineSettings.handovers().maxTime().multipliedBy(isAloneInRush ? SERIES_FACTOR_IN_RUSH : 1);
     }
 
     /** Selects the waiter for the next hand-over of a series, unless the queue has a request in flight. */

@@ -73,7 +73,7 @@ public abstract class HandoverRules extends WaitingRuleGroup {
 
     @Test
     @DisplayName(
-            "HND-5 MUST give the lock to a waiting call of another manager after 16 hand-overs or 50 ms of hand-overs, if the store sends release signals")
+            "HND-5 MUST give the lock to a waiting call of another manager after 16 hand-overs or 50 ms of hand-overs (250 ms for its first turn at an overloaded lock), if the store sends release signals")
     void hnd5_aSeriesOfHandoversIsLimited() {
         Queue queue = queueWithHandover();
         environment().feature(queue.backend, ReleaseSignals.class);
