@@ -95,20 +95,19 @@ public final class JdbcLockBackend implements LockBackend {
      * MariaDB in the database of the connection. Does not connect.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
-     *     least two connections. {@link #of(DataSource, JdbcOptions)} describes a pool with several hosts
+     *     least two connections
      */
     public static JdbcLockBackend of(DataSource dataSource) {
         return of(dataSource, JdbcOptions.DEFAULTS);
     }
 
     /**
-     * Uses a data source of the application. Does not connect. If a HikariCP pool has a URL with several hosts, the backend opens its own
-     * connections with the settings of that pool, so that all of them reach one server. Other data sources with several hosts are refused.
+     * Uses a data source of the application. Does not connect. If the data source has several hosts, the backend closes the
+     * connections that lead to a former primary.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
      * @param options the name of the table
-     * @throws IllegalArgumentException if it is a HikariCP pool whose URL balances the load between MySQL or MariaDB servers
      */
     public static JdbcLockBackend of(DataSource dataSource, JdbcOptions options) {
         ModuleVersions.requireEqual(JdbcLockBackend.class);

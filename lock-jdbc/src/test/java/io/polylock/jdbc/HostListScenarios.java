@@ -6,7 +6,6 @@ import static io.polylock.servers.testing.TestRequests.granted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import com.zaxxer.hikari.util.DriverDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.LogCapture;
@@ -16,12 +15,18 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Properties;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.function.Executable;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** What a backend must do with a URL that lists two hosts, on every database. The servers do not replicate, so a lock shows its server. */
 public final class HostListScenarios {
@@ -72,7 +77,11 @@ public final class HostListScenarios {
         return Stream.of(
                 test("two writable hosts are refused", servers, HostListScenarios::refusesTwoWriters),
                 test("two proxies of one server", servers, HostListScenarios::acceptsTwoWaysToOneServer),
-                test("a data source with a list is refused", servers, HostListScenarios::refusesAnotherDataSource),
+                test(
+                        "a data source that alternates between two writers",
+                        servers,
+                        HostListScenarios::refusesAlternatingWriters),
+                test("roles swapped while both servers were stopped", servers, HostListScenarios::followsSwappedRoles),
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
                 test("idle manager on a former primary", servers, HostListScenarios::distrustsARestartedWriter),
@@ -109,18 +118,51 @@ public final class HostListScenarios {
         }
     }
 
-    private void refusesAnotherDataSource() {
-        try (LockBackend backend = JdbcLockBackend.of(new DriverDataSource(url, null, new Properties(), null, null))) {
+    private void refusesAlternatingWriters() {
+        AtomicInteger connections = new AtomicInteger();
+        DataSource alternating = new DelegatingDataSource(new DriverManagerDataSource()) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                return DriverManager.getConnection((connections.getAndIncrement() % 2 == 0 ? first : second).url());
+            }
+        };
+        try (LockBackend backend = JdbcLockBackend.of(alternating)) {
+            for (int i = 0; i < 4; i++) {
+                var unused = catchThrowable(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
+            }
+
             LockBackendException failure = failure(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
 
-            assertThat(failure).hasMessageContaining("chooses among several hosts");
+            assertThat(failure).hasMessageContaining("two writable hosts");
             assertThat(failure.outcome()).isEqualTo(Outcome.REFUSED);
         }
     }
 
-    private void avoidsAFormerPrimary(Pool pool) {
+    /** The firewall hides the time in which the restarted writer is not read-only yet. */
+    private void followsSwappedRoles() throws IOException {
+        Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
         second.demote();
-        try (Pool.Client client = pool.open(url, 2)) {
+        try (Firewall firewall = new Firewall(first.url());
+                Pool.Client client = Pool.OWN.open(listOf(firewall.url(), second.url()), 2)) {
+            Eventually.until(Outages.PATIENCE, longAfterTheStart::hasPassed);
+            second.kill();
+            firewall.leadTo(second.url());
+            first.kill();
+            first.restart();
+            first.demote();
+            firewall.leadTo(first.url());
+            second.restart();
+
+            assertGrantsOn(second, client);
+        }
+    }
+
+    private void avoidsAFormerPrimary(Pool pool) {
+        Deadline longAfterTheStart = Deadline.in(Duration.ofSeconds(2));
+        second.demote();
+        // Each driver ignores the option of the other. The application needs them to write after a failover.
+        try (Pool.Client client = pool.open(url + "&failOverReadOnly=false&hostRecheckSeconds=0", 2)) {
+            Eventually.until(Outages.PATIENCE, longAfterTheStart::hasPassed);
             first.kill();
             second.promote();
             assertGrantsOn(second, client);

@@ -18,6 +18,14 @@ public final class LentConnection {
             DriverValue.of("com.mysql.cj.jdbc.JdbcConnection"),
             DriverValue.of("org.mariadb.jdbc.Connection"));
 
+    private static final List<DriverValue> HOSTS = List.of(
+            DriverValue.of("org.postgresql.core.BaseConnection", "getQueryExecutor", "getHostSpec"),
+            DriverValue.of("com.mysql.cj.jdbc.JdbcConnection", "getHostPortPair"),
+            DriverValue.of("org.mariadb.jdbc.Connection", "getClient", "getHostAddress"));
+
+    private static final List<DriverValue> ACTIVE_HOST =
+            List.of(DriverValue.of("com.mysql.cj.jdbc.JdbcConnection", "getActiveMySQLConnection"));
+
     private static final List<DriverValue> DRUID =
             List.of(DriverValue.of("com.alibaba.druid.pool.DruidPooledConnection"));
 
@@ -32,7 +40,8 @@ public final class LentConnection {
 
     /**
      * The connection on which statements run. For Druid it is that of the driver, because the filter "wall" refuses comments and SQL that
-     * it cannot parse. A pool that forbids unwrapping keeps its filters.
+     * it cannot parse. A pool that forbids unwrapping keeps its filters. With several hosts, Connector/J would change the host
+     * between two statements, so they run on its connection to the present one.
      *
      * <p>Makes a lazy proxy such as Spring's borrow its connection now. A thread that aborts it would otherwise borrow a second one, and
      * the proxy would return only one of the two.
@@ -40,6 +49,10 @@ public final class LentConnection {
     public static Connection forStatements(Connection lent) {
         try {
             var unused = lent.isWrapperFor(Driver.class);
+            Optional<Connection> active = DriverValue.read(ACTIVE_HOST, lent, Connection.class);
+            if (active.isPresent() && !active.equals(DriverValue.read(DRIVERS, lent, Connection.class))) {
+                return active.get();
+            }
             Optional<Connection> druid = DriverValue.read(DRUID, lent, Connection.class);
             return druid.isEmpty()
                     ? lent
@@ -47,6 +60,11 @@ public final class LentConnection {
         } catch (SQLException | RuntimeException hidden) {
             return lent;
         }
+    }
+
+    /** The host and port to which the driver has connected. Empty if the pool hides the driver. Sends no request. */
+    public static Optional<String> host(Connection lent) {
+        return DriverValue.read(HOSTS, lent, Object.class).map(Object::toString);
     }
 
     /** Aborts the connection of the driver if it is known, because Agroal would neither close its own nor ever take it back. */

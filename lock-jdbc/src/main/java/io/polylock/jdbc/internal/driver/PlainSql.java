@@ -5,9 +5,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Runs statements without parameters, within the time limit that the connection has. */
 public final class PlainSql {
+
+    /** The SQL states of a missing feature, privilege or setting, of a syntax error, and the general one of MySQL. */
+    private static final Pattern NOT_OFFERED = Pattern.compile("(0A|42|55|XX)...|HY000");
 
     private PlainSql() {}
 
@@ -26,5 +30,19 @@ public final class PlainSql {
     /** Whether the first column is true. False without a row. */
     public static boolean isTrue(Connection connection, String query) throws SQLException {
         return query(connection, query, row -> row.getBoolean(1)).contains(true);
+    }
+
+    /** Runs a query of a check. Returns no row if the server or a proxy rejects it, because a check that cannot run must not cost a lock. */
+    public static <T> List<T> queryIfOffered(Connection connection, String sql, RowMapper<T> reader)
+            throws SQLException {
+        try {
+            return query(connection, sql, reader);
+        } catch (SQLException e) {
+            if (connection.isClosed()
+                    || !NOT_OFFERED.matcher(String.valueOf(e.getSQLState())).matches()) {
+                throw e;
+            }
+            return List.of();
+        }
     }
 }

@@ -58,7 +58,7 @@ public record SqlErrors(String server, String table, Function<Throwable, Optiona
 
     /** The error for a failure before anything was sent. */
     public LockBackendException noConnection(Throwable failure) {
-        Optional<SQLException> unsafe = sqlError(failure).filter(error -> UNSAFE_SETUP.equals(error.getSQLState()));
+        Optional<SQLException> unsafe = sqlError(failure).filter(SqlErrors::isUnsafeSetup);
         if (unsafe.isPresent()) {
             return refused(firstLine(unsafe.get()), failure);
         }
@@ -79,11 +79,13 @@ public record SqlErrors(String server, String table, Function<Throwable, Optiona
         return new SQLException(message, UNSAFE_SETUP);
     }
 
-    public LockBackendException severalHosts() {
-        return new LockBackendException(
-                Outcome.REFUSED,
-                "the data source of " + server + " chooses among several hosts, but locks need a single writer;"
-                        + " open the manager with the URL instead, or use a HikariCP pool that has the list in its jdbcUrl");
+    public static boolean isUnsafeSetup(SQLException failure) {
+        return UNSAFE_SETUP.equals(failure.getSQLState());
+    }
+
+    public LockBackendException formerPrimary() {
+        return notConnected(
+                " leads to the primary: the data source has connected to a former one, which may lack the locks; make that host read-only");
     }
 
     /** The error for a statement that the server may have applied. */

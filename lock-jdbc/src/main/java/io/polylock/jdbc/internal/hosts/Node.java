@@ -50,6 +50,8 @@ public record Node(
     /** The least and the greatest possible lead of a server's clock over {@link LockClock#nanoTime}. */
     public record Clock(Duration leastLead, Duration greatestLead) {
 
+        static final Clock UNKNOWN = new Clock(Duration.ofNanos(Long.MIN_VALUE), Duration.ofNanos(Long.MAX_VALUE));
+
         /** The reading of a server between two readings of the client. */
         public static Clock between(long askedNanos, long epochMicros, long answeredNanos) {
             Duration time = Duration.ofNanos(epochMicros * 1_000);
@@ -60,6 +62,11 @@ public record Node(
         Duration leadOver(Clock other) {
             return leastLead.minus(other.greatestLead);
         }
+    }
+
+    /** A server that does not tell who it is. */
+    public static Node unknown(Role role, long timeline) {
+        return new Node(role, Commits.ALONE, "timeline " + timeline, Optional.empty(), "", 0, timeline, Clock.UNKNOWN);
     }
 
     boolean hasSameStartAs(Node other) {

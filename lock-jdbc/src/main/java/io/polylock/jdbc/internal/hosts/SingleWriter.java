@@ -85,7 +85,7 @@ public final class SingleWriter implements SqlSupplier<Connection> {
             return openOnWriter();
         }
         Role role = current.confirm(contact.node());
-        if (role == Role.WRITER && !doubts.hasNew() && !current.hasRestarted()) {
+        if (role == Role.WRITER && !doubts.hasNew() && !current.needsSurvey()) {
             return keep(contact, role);
         }
         LentConnection.abort(contact.connection());
@@ -243,7 +243,7 @@ public final class SingleWriter implements SqlSupplier<Connection> {
                 .orElseGet(SingleWriter::noWriter);
     }
 
-    private static SQLException twoWriters(String one, String other) {
+    static SQLException twoWriters(String one, String other) {
         return SqlErrors.unsafeSetup(
                 "has two writable hosts that are not one cluster, " + one + " and " + other
                         + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");

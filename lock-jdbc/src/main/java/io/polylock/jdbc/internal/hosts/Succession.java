@@ -5,7 +5,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.hosts.Hosts.Survey;
 import io.polylock.jdbc.internal.hosts.Node.Role;
+import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -18,9 +20,12 @@ import java.util.Set;
 /**
  * A writer, and the hosts that may succeed it. Being writable is not enough, because a former primary that has restarted is writable
  * and lacks the newer locks. A successor is a peer, which shares its data with the writer, or was promoted: it has a later timeline, or was
- * seen as a follower and has not restarted since, or has become writable only when the writer was demoted. Thread-safe.
+ * seen as a follower and has not restarted since, or is writable while the writer is read-only. Thread-safe.
  */
 final class Succession {
+
+    /** The wait before a move to a host that may lack the locks. */
+    static final Duration USUAL_TTL = Duration.ofSeconds(30);
 
     private final String host;
     private final List<String> others;
@@ -46,10 +51,19 @@ final class Succession {
     @GuardedBy("this")
     private Node unrivalled;
 
+    /** The time from which a host that competed with a demoted writer may succeed it. */
+    @GuardedBy("this")
+    private Deadline endOfLeases = Deadline.in(USUAL_TTL);
+
+    /** The writer when the other hosts were last asked. */
+    @GuardedBy("this")
+    private Node compared;
+
     Succession(String host, List<String> hosts, Survey survey) {
         this.host = host;
         this.writer = survey.node(host);
         this.unrivalled = writer;
+        this.compared = writer;
         this.others = new ArrayList<>(hosts);
         Collections.rotate(others, -hosts.indexOf(host));
         others.remove(host);
@@ -76,6 +90,7 @@ final class Succession {
         }
         if (now.role() == Role.WRITER) {
             writer = now;
+            endOfLeases = Deadline.in(USUAL_TTL);
         }
         return now.role();
     }
@@ -85,8 +100,13 @@ final class Succession {
     }
 
     /** Whether the writer has restarted, and a follower may have been promoted meanwhile. */
-    synchronized boolean hasRestarted() {
+    private synchronized boolean hasRestarted() {
         return !isCluster() && !writer.hasSameStartAs(unrivalled);
+    }
+
+    /** Whether a new connection must wait for the other hosts. That happens once after a restart, also if one of them is off. */
+    synchronized boolean needsSurvey() {
+        return hasRestarted() && (contender.isPresent() || !writer.hasSameStartAs(compared));
     }
 
     /** Remembers the followers and the other ways to the same server. */
@@ -103,6 +123,7 @@ final class Succession {
                 proxies.remove(other);
             }
         });
+        compared = writer;
         if (survey.nodes().keySet().containsAll(others) && rivals(survey).isEmpty()) {
             unrivalled = writer;
         }
@@ -157,9 +178,8 @@ final class Succession {
 
     private synchronized boolean wasPromoted(String other, Survey survey) {
         Node node = survey.node(other);
-        boolean isSwitchover = survey.has(host, Role.FOLLOWER)
-                && survey.node(host).hasSameStartAs(writer)
-                && !competitors.contains(other);
+        boolean isSwitchover =
+                survey.has(host, Role.FOLLOWER) && (!competitors.contains(other) || endOfLeases.hasPassed());
         return isSwitchover
                 || node.timeline() > writer.timeline()
                 || Optional.ofNullable(followers.get(other))

@@ -27,15 +27,9 @@ final class BinaryLog {
             return Optional.of("do not set sql_log_bin = OFF for the sessions of the locks");
         }
         for (String command : FILTERS) {
-            try {
-                return PlainSql.query(connection, command, row -> omits(row.getString(3), row.getString(4), database))
-                                .contains(true)
-                        ? Optional.of("use a database that binlog-do-db and binlog-ignore-db do not leave out")
-                        : Optional.empty();
-            } catch (SQLException e) {
-                if (e.getErrorCode() <= 0) { // a server or a proxy that refuses the command gives a number
-                    throw e;
-                }
+            if (PlainSql.queryIfOffered(connection, command, row -> omits(row.getString(3), row.getString(4), database))
+                    .contains(true)) {
+                return Optional.of("use a database that binlog-do-db and binlog-ignore-db do not leave out");
             }
         }
         return Optional.empty();

@@ -49,6 +49,11 @@ record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed,
     }
 
     @Override
+    public Node node(Connection connection, LockClock client) throws SQLException {
+        return MySqlNode.read(connection, client);
+    }
+
+    @Override
     public void ping(Connection connection) throws SQLException {
         PlainSql.execute(connection, "DO 1");
     }

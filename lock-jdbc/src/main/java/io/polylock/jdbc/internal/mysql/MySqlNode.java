@@ -24,7 +24,7 @@ final class MySqlNode {
             """
             SHOW VARIABLES WHERE Variable_name IN ('timestamp', 'read_only', 'hostname', 'port', 'server_id', 'server_uuid', 'server_uid',
             'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name', 'rpl_semi_sync_master_enabled',
-            'rpl_semi_sync_source_enabled')""";
+            'rpl_semi_sync_source_enabled', 'innodb_read_only')""";
 
     private static final String STATUS =
             """
@@ -41,6 +41,9 @@ final class MySqlNode {
     static Node read(Connection connection, LockClock client) throws SQLException {
         long asked = client.nanoTime();
         Map<String, String> values = show(connection, VARIABLES);
+        if (values.isEmpty()) {
+            return Node.unknown(Role.WRITER, 0);
+        }
         long micros = new BigDecimal(values.getOrDefault("timestamp", "0"))
                 .movePointRight(6)
                 .longValue();
@@ -50,7 +53,10 @@ final class MySqlNode {
         String server = Stream.of("hostname", "port", "server_id", "server_uuid", "server_uid")
                 .map(name -> values.getOrDefault(name, ""))
                 .collect(Collectors.joining(" "));
-        Role role = "OFF".equals(values.get("read_only")) ? Role.WRITER : Role.FOLLOWER;
+        // The readers of Aurora have only the second setting.
+        boolean isWritable = Stream.of("read_only", "innodb_read_only")
+                .allMatch(name -> "OFF".equals(values.getOrDefault(name, "OFF")));
+        Role role = isWritable ? Role.WRITER : Role.FOLLOWER;
         Optional<String> cluster =
                 Optional.ofNullable(values.get("group_replication_group_name")).filter(name -> !name.isEmpty());
         if (cluster.isPresent() && role == Role.WRITER && !hasMajority(connection)) {
@@ -87,10 +93,10 @@ final class MySqlNode {
             PlainSql.execute(connection, "SELECT group_replication_get_communication_protocol()");
             return true;
         } catch (SQLException e) {
-            if (e.getErrorCode() == FUNCTION_REFUSED) {
-                return false;
+            if (connection.isClosed()) {
+                throw e;
             }
-            throw e;
+            return e.getErrorCode() != FUNCTION_REFUSED;
         }
     }
 
@@ -98,7 +104,8 @@ final class MySqlNode {
         RowMapper<Map.Entry<String, String>> variable =
                 row -> new SimpleEntry<>(row.getString(1).toLowerCase(Locale.ROOT), row.getString(2));
         Map<String, String> values = new HashMap<>();
-        PlainSql.query(connection, command, variable).forEach(each -> values.put(each.getKey(), each.getValue()));
+        PlainSql.queryIfOffered(connection, command, variable)
+                .forEach(each -> values.put(each.getKey(), each.getValue()));
         return values;
     }
 }

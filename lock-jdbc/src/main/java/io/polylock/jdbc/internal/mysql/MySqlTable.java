@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -42,6 +43,7 @@ final class MySqlTable {
     private final LockTable table;
     private final TimedStatements timed;
     private final SqlErrors errors;
+    private final AtomicBoolean hasWarnedOfLog = new AtomicBoolean();
     private volatile Optional<Server> server = Optional.empty();
     private volatile Optional<Checked> checked = Optional.empty();
 
@@ -110,9 +112,15 @@ final class MySqlTable {
         TableStructure structure;
         try {
             structure = structure(connection);
-            BinaryLog.omission(connection.jdbc(), server(connection).database()).ifPresent(cause -> {
-                throw errors.refused("does not replicate the lock table, so a failover would lose all locks; " + cause);
-            });
+            Optional<String> remedy =
+                    BinaryLog.omission(connection.jdbc(), server(connection).database());
+            if (remedy.isPresent() && !hasWarnedOfLog.getAndSet(true)) {
+                SafeLog.log(
+                        Level.WARNING,
+                        errors.server()
+                                + " does not replicate the lock table, so a failover would lose all locks; if it has a replica, "
+                                + remedy.get());
+            }
         } catch (SQLException e) {
             throw new NotSentException(e);
         }

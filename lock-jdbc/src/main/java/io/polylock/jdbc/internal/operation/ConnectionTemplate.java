@@ -3,16 +3,20 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.SqlErrors;
-import io.polylock.jdbc.internal.hosts.HostList;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.hosts.LentHosts;
+import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -31,7 +35,7 @@ import java.util.function.Predicate;
  *   <li>If an idle connection of the backend's own pool does not answer within 1 s, for example because a firewall has dropped it, all
  *       connections are replaced and the operation continues. An application's HikariCP pool replaces its connections too.
  *   <li>A connection to a read-only server is closed. The backend's own pool replaces the others, as it does after a statement got no
- *       answer for 1 s. In an application's pool only a {@link PrimarySearch} closes them.
+ *       answer for 1 s. In an application's pool only a {@link PrimarySearch} closes them, and those to a former primary ({@link LentHosts}).
  * </ol>
  */
 final class ConnectionTemplate {
@@ -62,14 +66,13 @@ final class ConnectionTemplate {
     private final ExpiringFlag validating = new ExpiringFlag();
     private final PrimarySearch primarySearch = new PrimarySearch();
 
-    private volatile boolean hasOneHost;
+    private final LentHosts lentHosts = new LentHosts();
 
     ConnectionTemplate(ConnectionSource source, DialectSource dialects) {
         this.source = source;
         this.pool = source.pool();
         this.threads = source.threads();
         this.dialects = dialects;
-        this.hasOneHost = pool.isOwn();
     }
 
     /**
@@ -253,7 +256,7 @@ final class ConnectionTemplate {
 
     private boolean isUsable(BorrowedConnection borrowed, PendingOperation<?> pending) {
         try {
-            requireOneHost(borrowed);
+
             Dialect dialect = dialects.of(borrowed.connection());
             if (!borrowed.makeIdle(dialect)) {
                 int most = Math.min(MOST_OPEN_TRANSACTIONS, pool.concurrency());
@@ -264,26 +267,35 @@ final class ConnectionTemplate {
             }
             borrowed.prepare(pending.deadline());
             if (!validating.isSet() || borrowed.isAlive(dialect, pending.deadline())) {
-                return true;
+                if (isOnRightHost(borrowed, dialect, pending.deadline())) {
+                    return true;
+                }
+                borrowed.markOutdated();
+                throw errors().formerPrimary();
             }
             if (closesTooMany(pending, Discards.Reason.BROKEN, pool.concurrency())) {
                 throw errors().notConnected(" worked");
             }
             return false;
         } catch (SQLException e) {
-            borrowed.markBroken();
+            if (!SqlErrors.isUnsafeSetup(e)) {
+                borrowed.markBroken();
+                validateConnections();
+            }
             throw errors().noConnection(e);
         }
     }
 
-    /** Sends no request. */
-    private void requireOneHost(BorrowedConnection borrowed) throws SQLException {
-        if (!hasOneHost
-                && HostList.isIn(
-                        String.valueOf(borrowed.connection().getMetaData().getURL()))) {
-            throw errors().severalHosts();
-        }
-        hasOneHost = true;
+    /** The own pool needs no check, because it chooses the host of each connection. */
+    private boolean isOnRightHost(BorrowedConnection borrowed, Dialect dialect, Deadline deadline) throws SQLException {
+        Connection connection = borrowed.connection();
+        Optional<String> host = pool.isOwn() ? Optional.empty() : LentConnection.host(connection);
+        return host.isEmpty()
+                || lentHosts.accepts(host.get(), () -> {
+                    Node node = dialect.node(connection, threads.clock());
+                    new TimedConnection(connection, deadline).limitWait();
+                    return node;
+                });
     }
 
     private boolean closesTooMany(PendingOperation<?> pending, Discards.Reason reason, int most) {
@@ -311,6 +323,8 @@ final class ConnectionTemplate {
                     throw errors().noConnection(e);
                 }
             } else if (borrowed.isOutdated()) {
+                lentHosts.distrust(); // the hosts must learn of a demotion before the connection is closed
+                BestEffort.quietly(() -> isOnRightHost(borrowed, dialect, pending.deadline()));
                 pool.replaceConnections();
                 validateConnections();
             }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import javax.sql.DataSource;
 
@@ -90,21 +89,9 @@ public record ConnectionSource(
 
     /** Creates a pool that opens no connection before the first request. */
     public static ConnectionSource openPool(Plan plan) {
-        return openPool(plan, host -> host::getConnection, newThreads());
-    }
-
-    /** Creates a pool with the login and the session settings of this HikariCP pool, and replaces this source. */
-    public ConnectionSource openPoolLikeThis(Plan plan) {
-        HikariDataSource application = pool.hikari().orElseThrow();
-        plan.config.setConnectionInitSql(application.getConnectionInitSql());
-        plan.config.setCatalog(application.getCatalog());
-        return openPool(plan, host -> () -> DirectConnection.open(host, application), threads);
-    }
-
-    private static ConnectionSource openPool(
-            Plan plan, Function<DataSource, SqlSupplier<Connection>> login, BackendThreads threads) {
+        BackendThreads threads = newThreads();
         Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
-        plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
+        plan.hosts.forEach((name, host) -> hosts.put(name, host::getConnection));
         Optional<SingleWriter> writer = hosts.size() == 1
                 ? Optional.empty()
                 : Optional.of(new SingleWriter(new Hosts(hosts, plan.nodes, threads)));

@@ -98,11 +98,6 @@ public final class PoolState {
                 .orElse(Integer.MAX_VALUE);
     }
 
-    /** Empty for another kind of data source. */
-    public Optional<HikariDataSource> hikari() {
-        return hikari;
-    }
-
     /** The URL of the pool. Empty if it is unknown. Must not be logged. */
     public Optional<String> url() {
         return hikari.map(HikariDataSource::getJdbcUrl);

@@ -25,6 +25,7 @@ import javax.sql.DataSource;
 public final class RetryingDataSource implements DataSource {
 
     private static final long PAUSE_MILLIS = 100;
+    private static final int LOGIN_SECONDS = 600;
 
     private final SqlSupplier<Connection> target;
     private final LockClock clock;
@@ -91,9 +92,10 @@ public final class RetryingDataSource implements DataSource {
     @Override
     public void setLoginTimeout(int seconds) {}
 
+    /** A pool that closes waits this long for a running login. After that it would warn, and leave the session open. */
     @Override
     public int getLoginTimeout() {
-        return 0;
+        return LOGIN_SECONDS;
     }
 
     @Override

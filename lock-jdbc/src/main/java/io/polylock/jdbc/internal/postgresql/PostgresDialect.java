@@ -8,10 +8,12 @@ import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.driver.SqlAction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.operation.Dialect;
 import io.polylock.jdbc.internal.operation.PendingOperation;
 import io.polylock.jdbc.internal.operation.RunningStatement;
+import io.polylock.spi.LockClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -40,6 +42,11 @@ record PostgresDialect(PostgresErrors errors, PostgresTable table) implements Di
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {
         return PostgresSession.makeIdle(connection);
+    }
+
+    @Override
+    public Node node(Connection connection, LockClock client) throws SQLException {
+        return PostgresSession.node(connection, client);
     }
 
     @Override

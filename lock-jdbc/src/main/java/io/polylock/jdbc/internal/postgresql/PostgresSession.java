@@ -86,7 +86,9 @@ final class PostgresSession {
 
     /** The time of its start tells one server from another. */
     static Node node(Connection connection, LockClock client) throws SQLException {
-        Node.Role role = isOnReadOnlyServer(connection) ? Node.Role.FOLLOWER : Node.Role.WRITER;
+        boolean isReadOnly = PlainSql.queryIfOffered(connection, IS_READ_ONLY_SERVER, row -> row.getBoolean(1))
+                .contains(true);
+        Node.Role role = isReadOnly ? Node.Role.FOLLOWER : Node.Role.WRITER;
         long timeline = role == Node.Role.WRITER ? timeline(connection) : 0;
         long asked = client.nanoTime();
         RowMapper<Node> node = row -> {
@@ -95,17 +97,19 @@ final class PostgresSession {
             return new Node(
                     role, commits, row.getString(1), Optional.empty(), "", (long) row.getDouble(1), timeline, clock);
         };
-        return PlainSql.query(connection, SERVER, node).get(0);
+        return PlainSql.queryIfOffered(connection, SERVER, node).stream()
+                .findAny()
+                .orElseGet(() -> Node.unknown(role, timeline));
     }
 
-    private static long timeline(Connection connection) {
-        try {
-            String file = PlainSql.query(connection, TIMELINE, row -> row.getString(1))
-                    .get(0);
-            return Long.parseLong(file.substring(0, 8), 16);
-        } catch (SQLException notOffered) {
-            return 0; // a broken connection fails again at the next statement
-        }
+    private static long timeline(Connection connection) throws SQLException {
+        return PlainSql.queryIfOffered(
+                        connection,
+                        TIMELINE,
+                        row -> Long.parseLong(row.getString(1).substring(0, 8), 16))
+                .stream()
+                .findAny()
+                .orElse(0L);
     }
 
     /**

@@ -75,6 +75,11 @@ public final class PostgresUrl implements DatabaseUrl {
             source.setServerNames(new String[] {host.substring(0, port)});
             source.setPortNumbers(new int[] {Integer.parseInt(host.substring(port + 1))});
             source.setTargetServerType("any"); // the backend must see the standbys too
+            if (!url.options().containsKey(PGProperty.SOCKET_FACTORY.getName())) {
+                // After a failed login the driver avoids a host in the whole JVM. The local address is part of
+                // the key in that table, so the wildcard keeps the probes apart from the application.
+                setDefault(source, PGProperty.LOCAL_SOCKET_ADDRESS, "0.0.0.0");
+            }
         }
         int connect = seconds(PGProperty.CONNECT_TIMEOUT);
         // a host that is off must leave a part of the 2 s of a request to the next one

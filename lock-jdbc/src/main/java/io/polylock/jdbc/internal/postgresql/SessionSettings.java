@@ -47,13 +47,18 @@ final class SessionSettings {
 
     private SessionSettings() {}
 
-    /** Whether statements get the prefix. Not in the simple query mode, in which it would be a transaction of its own. */
+    /**
+     * Whether statements get the prefix. In the simple query mode it would be a transaction of its own, and with a negative
+     * {@code prepareThreshold} the driver cannot run two statements at once.
+     */
     static boolean needsPrefix(Connection connection) throws SQLException {
         if (!connection.isWrapperFor(PGConnection.class)) {
             return false;
         }
         PGConnection driver = connection.unwrap(PGConnection.class);
-        return driver.getPreferQueryMode() != PreferQueryMode.SIMPLE && !CONFIGURED.contains(driver);
+        return driver.getPreferQueryMode() != PreferQueryMode.SIMPLE
+                && driver.getPrepareThreshold() >= 0
+                && !CONFIGURED.contains(driver);
     }
 
     /** The parameter of the prefix: a part of the time for which the connection waits for an answer. */

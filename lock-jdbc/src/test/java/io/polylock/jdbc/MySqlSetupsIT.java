@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import io.polylock.servers.MySqlServer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+@Tag("mysql")
+class MySqlSetupsIT {
+
+    @AutoClose
+    private static final MySqlServer WRITER = MySqlServer.start("innodb-flush-log-at-trx-commit=1");
+
+    /** As the readers of Aurora. */
+    @AutoClose
+    private static final MySqlServer READER = MySqlServer.start("server-id=2", "innodb-read-only=ON");
+
+    private final String list =
+            WRITER.url().replace(":" + WRITER.port(), ":" + WRITER.port() + ",127.0.0.1:" + READER.port());
+    private final OrdinarySetups setups = new OrdinarySetups(WRITER.url());
+
+    @TestFactory
+    Stream<DynamicTest> dataSources() {
+        return Stream.concat(
+                setups.onEachDataSource("one host", WRITER.url()), setups.onEachDataSource("a list", list));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> options() {
+        return setups.withOptions(
+                list,
+                "useServerPrepStmts=true",
+                "rewriteBatchedStatements=true",
+                "useAffectedRows=true",
+                "autoReconnect=true");
+    }
+
+    @TestFactory
+    Stream<DynamicTest> urls() {
+        String twoProxies = list.replace("127.0.0.1:" + READER.port(), "localhost:" + WRITER.port());
+        return Stream.of(
+                setups.byUrl("one host", WRITER.url()),
+                setups.byUrl("a list", list),
+                setups.onHikari("replication", pool -> pool.setJdbcUrl(list.replace("://", ":replication://"))),
+                setups.onHikari(
+                        "loadbalance over two proxies",
+                        pool -> pool.setJdbcUrl(twoProxies.replace("://", ":loadbalance://"))));
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import io.polylock.ManagerOptions;
+import io.polylock.ReleaseOutcome;
+import io.polylock.servers.LogCapture;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.DynamicTest;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/**
+ * Data sources that serve an application, and must therefore lock, wait and close without a warning. Uses only the public API, so that it
+ * also runs with the jars of an earlier version.
+ */
+final class OrdinarySetups {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final ManagerOptions PATIENT = ManagerOptions.DEFAULTS.withAnswerWithin(PATIENCE);
+
+    private final String primary;
+
+    OrdinarySetups(String primary) {
+        this.primary = primary;
+        LockManager.open(primary + "&polylock.createTable=true", PATIENT).close();
+    }
+
+    /** Each pool, a data source without a pool, and a pool around that. */
+    Stream<DynamicTest> onEachDataSource(String form, String url) {
+        Stream<DynamicTest> pools = Stream.of(PoolLibrary.values())
+                .map(library -> DynamicTest.dynamicTest(library + ", " + form, () -> {
+                    PoolLibrary.Opened opened = library.open(url, PoolLibrary.Commit.AUTO);
+                    AutoCloseable pool = opened.pool();
+                    try (pool) {
+                        assertWorks(opened.source());
+                    }
+                }));
+        DataSource plain = new DriverManagerDataSource(url);
+        return Stream.concat(
+                pools,
+                Stream.of(
+                        DynamicTest.dynamicTest("no pool, " + form, () -> assertWorks(plain)),
+                        onHikari("around a data source, " + form, pool -> pool.setDataSource(plain))));
+    }
+
+    DynamicTest onHikari(String form, Consumer<HikariDataSource> settings) {
+        return DynamicTest.dynamicTest("HikariCP, " + form, () -> {
+            try (HikariDataSource pool = new HikariDataSource()) {
+                pool.setMaximumPoolSize(PoolLibrary.SIZE);
+                settings.accept(pool);
+                assertWorks(pool);
+            }
+        });
+    }
+
+    Stream<DynamicTest> withOptions(String url, String... options) {
+        return Stream.of(options).map(option -> onHikari(option, pool -> pool.setJdbcUrl(url + "&" + option)));
+    }
+
+    DynamicTest byUrl(String form, String url) {
+        return DynamicTest.dynamicTest("URL, " + form, () -> assertWorks(() -> LockManager.open(url, PATIENT)));
+    }
+
+    private void assertWorks(DataSource source) throws Exception {
+        source.getConnection().close();
+        assertWorks(() -> LockManager.of(JdbcLockBackend.of(source), PATIENT));
+    }
+
+    private void assertWorks(Supplier<LockManager> opening) throws InterruptedException {
+        String name = UUID.randomUUID().toString();
+        try (LockManager other = LockManager.open(primary, PATIENT)) {
+            Lease ofOther = other.lock(name).acquire(PATIENCE);
+            try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING)) {
+                try (LockManager locks = opening.get()) {
+                    CompletableFuture<Lease> waiting = locks.lock(name).acquireAsync(PATIENCE);
+                    assertThat(locks.holder(name)).isPresent();
+                    ofOther.close();
+                    Lease lease = waiting.join();
+                    assertThat(other.lock(name).tryAcquire()).isEmpty();
+                    assertThat(lease.release()).isEqualTo(ReleaseOutcome.RELEASED);
+                }
+                assertThat(log.messages()).isEmpty();
+            }
+        }
+    }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockManager;
+import io.polylock.servers.PostgresPair;
+import io.polylock.servers.PostgresServer;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+@Tag("gate")
+class PostgresSetupsIT {
+
+    @AutoClose
+    private static final PostgresPair PAIR = PostgresPair.start();
+
+    @AutoClose
+    private static final PostgresServer SERVER = PostgresServer.start();
+
+    private final String one = PAIR.urlAt(PAIR.primaryPort());
+    private final String list = PAIR.urlOfBoth() + "&targetServerType=primary";
+    private final OrdinarySetups setups = new OrdinarySetups(one);
+
+    @TestFactory
+    Stream<DynamicTest> dataSources() {
+        return Stream.concat(setups.onEachDataSource("one host", one), setups.onEachDataSource("a list", list));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> options() {
+        return setups.withOptions(
+                list,
+                "loadBalanceHosts=true",
+                "tcpKeepAlive=true&tcpKeepAlive=true",
+                "prepareThreshold=0",
+                "prepareThreshold=-1",
+                "stringtype=unspecified",
+                "autosave=always",
+                "currentSchema=shop",
+                "binaryTransfer=false");
+    }
+
+    @TestFactory
+    Stream<DynamicTest> urls() {
+        return Stream.of(
+                setups.byUrl("one host", one),
+                setups.byUrl("a list", list),
+                setups.byUrl("forced binary transfer", one + "&prepareThreshold=-1"));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> credentials() throws Exception {
+        OrdinarySetups onServer = new OrdinarySetups(SERVER.url());
+        try (Connection admin = SERVER.connectAsAdmin();
+                Statement sql = admin.createStatement();
+                ResultSet file = sql.executeQuery("SHOW hba_file")) {
+            assertThat(file.next()).isTrue();
+            Files.writeString(
+                    Path.of(file.getString(1)),
+                    "host all orders 127.0.0.1/32 scram-sha-256\n",
+                    StandardOpenOption.APPEND);
+            sql.execute(
+                    "SELECT pg_reload_conf(); CREATE ROLE orders LOGIN PASSWORD 'example'; GRANT ALL ON polylock TO orders");
+        }
+        String url = twoWaysToTheServer();
+        return Stream.of(
+                onServer.onHikari("user in the URL", pool -> {
+                    pool.setJdbcUrl(url + "&user=orders");
+                    pool.setPassword("example");
+                }),
+                onServer.onHikari("password in the URL", pool -> {
+                    pool.setJdbcUrl(url + "&password=example");
+                    pool.setUsername("orders");
+                }),
+                onServer.onHikari("password as a property", pool -> {
+                    pool.setJdbcUrl(url);
+                    pool.setUsername("orders");
+                    pool.addDataSourceProperty("password", "example");
+                }));
+    }
+
+    @Test
+    void aFailedLoginOfTheLocksDoesNotHideThePrimaryFromTheApplication() throws SQLException {
+        try (LockManager refused = LockManager.open(list.replace("user=polylock", "user=nobody"))) {
+            assertThatExceptionOfType(LockBackendException.class)
+                    .isThrownBy(() -> refused.lock("job").tryAcquire());
+        }
+        DriverManager.getConnection(PAIR.urlAt(PAIR.replicaPort())).close();
+
+        assertThatCode(() -> DriverManager.getConnection(list).close()).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aCloseDuringALoginLeavesNoSession() throws SQLException {
+        String url = SERVER.url() + "&ApplicationName=closing&loginTimeout=30&options=-c%20post_auth_delay%3D2";
+        try (LockBackend backend = LockBackend.open(BackendUrl.parse(url))) {
+            assertThatExceptionOfType(LockBackendException.class)
+                    .isThrownBy(() -> backend.tryAcquire(Outages.unused(Duration.ofMillis(500))));
+        }
+        DriverManager.getConnection(url).close(); // outlasts the login of the backend
+
+        JdbcTemplate sql = new JdbcTemplate(new DriverManagerDataSource(SERVER.url()));
+        Eventually.until(Outages.PATIENCE, () -> sql.queryForList(
+                        "SELECT pid FROM pg_stat_activity WHERE application_name = 'closing'")
+                .isEmpty());
+    }
+
+    private static String twoWaysToTheServer() {
+        return "jdbc:postgresql://127.0.0.1:" + SERVER.port() + ",localhost:" + SERVER.port()
+                + "/polylock?targetServerType=primary";
+    }
+}
