@@ -59,3 +59,13 @@ install_without_services() (
     fi
     DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends "$@" >/dev/null
 )
+
+# Replaces the servers by their lowest supported versions. Neither Debian nor conda-forge has MariaDB 10.6.
+require_lowest_stores() {
+    unset POLYLOCK_{MONGODB,MYSQL,POSTGRES,REDIS}_HOME
+    require_server POLYLOCK_MONGODB_HOME "$cache/mongodb-5.0" mongodb=5.0
+    require_server POLYLOCK_MYSQL_HOME "$cache/mysql-8.0" mysql-server=8.0
+    require_server POLYLOCK_POSTGRES_HOME "$cache/postgresql-12" postgresql=12
+    require_server POLYLOCK_REDIS_HOME "$cache/redis-6.2" redis-server=6.2
+    export POLYLOCK_REDIS_BINARY=$POLYLOCK_REDIS_HOME/bin/redis-server
+}

@@ -7,9 +7,12 @@ import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.bson.BsonArray;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
+import org.bson.BsonInt32;
 import org.bson.BsonString;
 
 /** Checks the collection, and creates it with the index that deletes documents after their retention. Thread-safe. */
@@ -17,6 +20,9 @@ final class CollectionSetup {
 
     private static final System.Logger LOG = System.getLogger("io.polylock");
     private static final String INDEX = "{name: 'keepUntil', key: {keepUntil: 1}, expireAfterSeconds: 0}";
+
+    private static final Pattern FIELD_OF_LOCK =
+            Pattern.compile("(owner|label|token|expires|keepUntil|signal|waiters|woken|readers|heldBackUntil)(\\..*)?");
 
     /** After a drop, the next acquire creates the collection without the index. */
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
@@ -33,10 +39,10 @@ final class CollectionSetup {
         if (!nextCheck.hasPassed()) {
             return;
         }
-        if (commands.collection().getNamespace().getDatabaseName().equals("local")) {
+        if (commands.collection().getNamespace().getDatabaseName().equals("local") && commands.isReplicaSet(deadline)) {
             throw refused("is in a database that is not replicated; use another database");
         }
-        commands.readUnless(Failures.NAMESPACE_NOT_FOUND, commands.named("listIndexes"), deadline)
+        commands.readUnless(Set.of(Failures.NAMESPACE_NOT_FOUND), commands.named("listIndexes"), deadline)
                 .ifPresentOrElse(reply -> check(Commands.firstBatch(reply), deadline), () -> createIndex(deadline));
         nextCheck = Deadline.in(CHECK_INTERVAL);
     }
@@ -65,25 +71,35 @@ final class CollectionSetup {
                 throw refused(
                         "has a collation, by which different names can be one lock; use a collection without one");
             }
-        } else if (index.containsKey("expireAfterSeconds") && !key(index).containsKey("keepUntil")) {
+        } else if (index.containsKey("expireAfterSeconds")
+                && hasFieldOfLock(index)
+                && !key(index).containsKey("keepUntil")) {
             throw refused("has the TTL index " + name + ", which deletes locks or their tokens too early; drop it");
-        } else if (index.getBoolean("unique", BsonBoolean.FALSE).getValue()) {
+        } else if (index.getBoolean("unique", BsonBoolean.FALSE).getValue()
+                && (hasFieldOfLock(index) || !isSelective(index))) {
             throw refused("has the unique index " + name + ", by which one lock can block another; drop it");
         }
     }
 
-    /** Only a capped collection accepts a tailable query. This needs no further right, as {@code listCollections} would. */
+    /** Only a capped collection accepts a tailable query. That needs no further privilege, but only the list is in the Stable API. */
     private boolean isCapped(Deadline deadline) {
         BsonDocument query = commands.named("find").append("tailable", BsonBoolean.TRUE);
-        return commands.readUnless(Failures.BAD_VALUE, explain(query), deadline).isPresent();
+        BsonDocument list = new BsonDocument("listCollections", new BsonInt32(1))
+                .append("filter", commands.named("name").append("options.capped", BsonBoolean.TRUE));
+        return commands.readIfOffered(list, deadline)
+                .map(reply -> !Commands.firstBatch(reply).isEmpty())
+                .orElseGet(
+                        () -> commands.readIfOffered(explain(query), deadline).isPresent());
     }
 
     private int shardsOfOneName(Deadline deadline) {
         BsonDocument query = commands.named("find").append("filter", BsonDocument.parse("{_id: 'name'}"));
-        return commands.read(explain(query), deadline)
-                .getDocument("queryPlanner")
-                .getDocument("winningPlan")
-                .getArray("shards")
+        BsonDocument none = new BsonDocument();
+        return commands.readIfOffered(explain(query), deadline)
+                .orElse(none)
+                .getDocument("queryPlanner", none)
+                .getDocument("winningPlan", none)
+                .getArray("shards", new BsonArray())
                 .size();
     }
 
@@ -104,7 +120,7 @@ final class CollectionSetup {
         }
     }
 
-    private static void warn(String message, LockBackendException failure) {
+    static void warn(String message, LockBackendException failure) {
         String reason = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
         try {
             LOG.log(Level.WARNING, message + ": " + reason);
@@ -116,6 +132,15 @@ final class CollectionSetup {
 
     private void createIndex(Deadline deadline) {
         commands.read(commands.named("createIndexes").append("indexes", BsonArray.parse("[" + INDEX + "]")), deadline);
+    }
+
+    private static boolean hasFieldOfLock(BsonDocument index) {
+        return key(index).keySet().stream().anyMatch(FIELD_OF_LOCK.asMatchPredicate());
+    }
+
+    /** Other indexes treat a missing field as a value, which all locks would share. */
+    private static boolean isSelective(BsonDocument index) {
+        return index.getBoolean("sparse", BsonBoolean.FALSE).getValue() || index.containsKey("partialFilterExpression");
     }
 
     private static BsonDocument key(BsonDocument index) {

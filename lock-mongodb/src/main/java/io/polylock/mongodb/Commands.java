@@ -16,6 +16,7 @@ import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import org.bson.BsonBoolean;
@@ -70,16 +71,21 @@ final class Commands {
         }
     }
 
-    /** As {@link #read}, but empty if the server answers with this error. */
-    Optional<BsonDocument> readUnless(int errorCode, BsonDocument command, Deadline deadline) {
+    /** As {@link #read}, but empty if the server answers with one of these errors. */
+    Optional<BsonDocument> readUnless(Set<Integer> errorCodes, BsonDocument command, Deadline deadline) {
         try {
             return Optional.of(read(command, deadline));
         } catch (LockBackendException e) {
-            if (e.getCause() instanceof MongoException cause && Failures.code(cause) == errorCode) {
+            if (e.getCause() instanceof MongoException cause && errorCodes.contains(Failures.code(cause))) {
                 return Optional.empty();
             }
             throw e;
         }
+    }
+
+    /** As {@link #read}, but empty if the role, the Stable API or the server does not allow the command. */
+    Optional<BsonDocument> readIfOffered(BsonDocument command, Deadline deadline) {
+        return readUnless(Failures.NOT_OFFERED, command, deadline);
     }
 
     /** Runs a command that changes a lock, and returns when a majority has stored the change. */
@@ -127,6 +133,10 @@ final class Commands {
         return reply.getDocument("cursor").getArray("firstBatch").stream()
                 .map(BsonValue::asDocument)
                 .toList();
+    }
+
+    boolean isReplicaSet(Deadline deadline) {
+        return clock.hello(deadline).containsKey("setName");
     }
 
     boolean isBehindRouter(Deadline deadline) {

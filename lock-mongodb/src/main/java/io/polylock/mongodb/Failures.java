@@ -8,6 +8,7 @@ import com.mongodb.MongoSecurityException;
 import com.mongodb.MongoTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import java.util.Set;
 
 /** Translates the exceptions of the driver. */
 final class Failures {
@@ -15,7 +16,6 @@ final class Failures {
     /** Ends the message of a write that was sent and not confirmed in time. */
     static final String LAG = "; if the cause is replication lag, raise the manager's answerWithin above that lag";
 
-    static final int BAD_VALUE = 2;
     static final int NAMESPACE_NOT_FOUND = 26;
 
     private static final int UNAUTHORIZED = 13;
@@ -29,6 +29,14 @@ final class Failures {
     private static final int DUPLICATE_KEY = 11000;
     private static final int NO_CHANGE_STREAMS = 40573;
     private static final int UNKNOWN_FIELD_OF_FIND_AND_MODIFY = 51177;
+    private static final int BAD_VALUE = 2;
+    private static final int COMMAND_NOT_FOUND = 59;
+    private static final int COMMAND_NOT_SUPPORTED = 115;
+    private static final int NOT_IN_STABLE_API = 323;
+
+    /** The errors of a check that cannot run. */
+    static final Set<Integer> NOT_OFFERED =
+            Set.of(BAD_VALUE, UNAUTHORIZED, COMMAND_NOT_FOUND, COMMAND_NOT_SUPPORTED, NOT_IN_STABLE_API, ATLAS_ERROR);
 
     private Failures() {}
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
+import com.mongodb.MongoException;
+import io.polylock.LockBackendException;
 import io.polylock.spi.Deadline;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.bson.BsonInt32;
@@ -24,6 +28,7 @@ final class StoreClock {
             BsonArray.parse("[{$collStats: {}}, {$sort: {shard: 1}}, {$limit: 1}]");
 
     private final Commands commands;
+    private final AtomicBoolean isShardHidden = new AtomicBoolean();
     private volatile Optional<BsonDocument> hello = Optional.empty();
 
     StoreClock(Commands commands) {
@@ -31,22 +36,45 @@ final class StoreClock {
     }
 
     BsonDocument addTo(BsonDocument command, Deadline deadline) {
-        BsonValue time = isBehindRouter(deadline) ? ofShard(deadline) : BsonNull.VALUE;
+        BsonValue time = isBehindRouter(deadline) && !isShardHidden.get() ? ofShardIfOffered(deadline) : BsonNull.VALUE;
         return command.append(
                 "let", command.getDocument("let", new BsonDocument()).append("shardTime", time));
     }
 
     boolean isBehindRouter(Deadline deadline) {
+        return new BsonString("isdbgrid").equals(hello(deadline).get("msg"));
+    }
+
+    BsonDocument hello(Deadline deadline) {
         if (hello.isEmpty()) {
             hello = Optional.of(commands.read(new BsonDocument("hello", new BsonInt32(1)), deadline));
         }
-        return new BsonString("isdbgrid").equals(hello.orElseThrow().get("msg"));
+        return hello.orElseThrow();
+    }
+
+    private BsonValue ofShardIfOffered(Deadline deadline) {
+        try {
+            return ofShard(deadline);
+        } catch (LockBackendException e) {
+            if (!(e.getCause() instanceof MongoException cause
+                    && Failures.NOT_OFFERED.contains(Failures.code(cause)))) {
+                throw e;
+            }
+            if (!isShardHidden.getAndSet(true)) {
+                CollectionSetup.warn(
+                        "leases in " + commands
+                                + " end by the clock of each router, so keep these clocks synchronised, or grant collStats and restart",
+                        e);
+            }
+            return BsonNull.VALUE;
+        }
     }
 
     /** A missing database has neither a shard nor a lock. */
     private BsonValue ofShard(Deadline deadline) {
         BsonDocument command = commands.named("aggregate").append("pipeline", FIRST_SHARD);
-        return commands.readUnless(Failures.NAMESPACE_NOT_FOUND, command.append("cursor", new BsonDocument()), deadline)
+        return commands.readUnless(
+                        Set.of(Failures.NAMESPACE_NOT_FOUND), command.append("cursor", new BsonDocument()), deadline)
                 .flatMap(reply -> Commands.firstBatch(reply).stream().findFirst())
                 .<BsonValue>map(shard -> shard.getDateTime("localTime"))
                 .orElse(BsonNull.VALUE);

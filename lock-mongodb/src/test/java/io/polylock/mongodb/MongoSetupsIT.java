@@ -5,6 +5,12 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.ServerApi;
+import com.mongodb.ServerApiVersion;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.event.ConnectionCheckedInEvent;
 import com.mongodb.event.ConnectionClosedEvent;
@@ -78,6 +84,27 @@ class MongoSetupsIT {
     }
 
     @Test
+    void strictStableApiGetsLocksAndStillRefusesACappedCollection() {
+        token(backend.tryAcquire(TestRequests.fresh("first").withAnswerWithin(PATIENCE)));
+        MongoClientSettings strict = MongoClientSettings.builder()
+                .applyConnectionString(new ConnectionString(SERVER.url()))
+                .serverApi(ServerApi.builder()
+                        .version(ServerApiVersion.V1)
+                        .strict(true)
+                        .build())
+                .build();
+        try (MongoClient client = MongoClients.create(strict);
+                LockBackend second =
+                        MongoLockBackend.of(client.getDatabase(mongo.database().getName()))) {
+            assertThat(token(second.tryAcquire(request()))).isPositive();
+
+            mongo.run("{drop: 'polylock'}");
+            mongo.run("{create: 'polylock', capped: true, size: 4096}");
+            assertRefused(client.getDatabase(mongo.database().getName()), "use a collection that is not");
+        }
+    }
+
+    @Test
     void databaseThatIsNotReplicatedIsRefused() {
         assertRefused(mongo.client().getDatabase("local"), "use another database");
     }
@@ -85,6 +112,8 @@ class MongoSetupsIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
+                "{createIndexes: 'polylock', indexes: [{name: 'own', key: {createdAt: 1}, expireAfterSeconds: 60}]}",
+                "{createIndexes: 'polylock', indexes: [{name: 'own', key: {job: 1}, unique: true, sparse: true}]}",
                 "{createIndexes: 'polylock', indexes: [{name: 'own', key: {expires: 1}}]}",
                 "{createIndexes: 'polylock', indexes: [{name: 'own', key: {keepUntil: 1}, expireAfterSeconds: 60}]}"
             })
