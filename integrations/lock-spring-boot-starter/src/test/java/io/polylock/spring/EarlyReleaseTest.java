@@ -158,7 +158,6 @@ class EarlyReleaseTest {
                         Collections.singletonList(running),
                         Set.of(running.minimalCompletionStage()),
                         new CompletableFuture<?>[] {running},
-                        List.of("a").iterator(),
                         org.springframework.web.servlet.function.ServerResponse.async(running),
                         ServerResponse.ok()
                                 .render("view", Map.of("a", Mono.never()))
@@ -197,13 +196,13 @@ class EarlyReleaseTest {
     }
 
     @Test
-    void aRefusedStreamIsClosed() {
-        AtomicBoolean closed = new AtomicBoolean();
+    @ExtendWith(OutputCaptureExtension.class)
+    void aStreamOrAnIteratorCausesAWarningButNoRefusal(CapturedOutput log) {
+        orders.add(3, Stream.of("a"));
+        orders.add(3, new Box(List.of("a").iterator()));
 
-        assertThatIllegalStateException()
-                .isThrownBy(() -> orders.add(3, Stream.of("a").onClose(() -> closed.set(true))));
-
-        assertThat(closed).isTrue();
+        assertThat(orders.has(3)).isTrue();
+        assertThat(log).contains("work that runs later (Stream)", "work that runs later (Iterator)");
     }
 
     private void afterCompletion(Runnable callback) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
+import io.polylock.spring.internal.support.OpenInView;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -288,5 +289,17 @@ class JpaTest {
                 }));
 
         assertThat(balances()).containsExactly(0L, 0L);
+    }
+
+    @Test
+    void onlyAnEntityManagerThatOutlastsItsTransactionsIsWatched() {
+        bank.run(() -> assertThat(OpenInView.isActive()).isTrue());
+
+        Object ofRequest = TransactionSynchronizationManager.unbindResource(factory);
+        assertThat(OpenInView.isActive()).isFalse();
+        bank.run(() -> assertThat(OpenInView.isActive()).isFalse());
+
+        TransactionSynchronizationManager.bindResource(factory, ofRequest);
+        assertThat(OpenInView.isActive()).isTrue();
     }
 }

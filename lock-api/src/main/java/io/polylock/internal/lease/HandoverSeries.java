@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
-import java.time.Duration;
 import io.polylock.internal.common.EngineSettings;
+import java.time.Duration;
 
 /**
  * A series of hand-overs within one manager. Its length is limited, because waiting managers get no chance to acquire
@@ -33,7 +33,8 @@ public record HandoverSeries(int handovers, long startNanos) {
 
     /** The same with another limit for the time between the first hand-over and the last one. */
     public boolean mayContinue(long nowNanos, EngineSettings engineSettings, Duration maxTime) {
-        boolean withinLimits = handovers < engineSettings.handovers().max() && nowNanos - startNanos < maxTime.toNanos();
+        boolean withinLimits =
+                handovers < engineSettings.handovers().max() && nowNanos - startNanos < maxTime.toNanos();
         return handovers == 0 || withinLimits;
     }
 }

@@ -261,10 +261,10 @@ public final class WaitQueue {
                 && headSchedule.takesTurns()
                 && !turns.assumesDeadManager();
         return firstInTime(now)
-                        .filter(next -> series.mayContinue(now, engineSettings, longestSeries(next)))
-                        .filter(next -> !next.slot().isRead())
-                        .filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
-                        .isPresent();
+                .filter(next -> series.mayContinue(now, engineSettings, longestSeries(next)))
+                .filter(next -> !next.slot().isRead())
+                .filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
+                .isPresent();
     }
 
     /** The end of a series costs a round trip, which an overloaded queue saves while the store reports no other manager. */

@@ -195,7 +195,12 @@ class BlockingCombinationsTest {
             for (Declaration declaration : Declaration.ALL) {
                 Service service = declaration.beanIn(judge.context());
                 for (Combination each : combinationsOf(declaration, access)) {
-                    judge.judge(each.toString(), each.demand(access), journal -> stores.run(each, service, journal));
+                    Demand demand = each.demand(access);
+                    // The fence and the isolation level of another database have warnings of their own.
+                    judge.judge(
+                            each.toString(),
+                            demand == Demand.RULE && properties.length == 0 ? Demand.SILENCE : demand,
+                            journal -> stores.run(each, service, journal));
                 }
             }
             judge.requireNoFault();

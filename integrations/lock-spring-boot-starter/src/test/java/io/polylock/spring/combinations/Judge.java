@@ -24,6 +24,9 @@ final class Judge implements AutoCloseable {
 
     /** What a combination accepts. */
     enum Demand {
+        /** The rule, and no warning of any kind. */
+        SILENCE,
+        /** The rule, and no warning of an early release. */
         RULE,
         RULE_OR_WARNING
     }
@@ -89,8 +92,11 @@ final class Judge implements AutoCloseable {
             faults.add(combination + " released early: " + entries);
         } else if (!warnings.isEmpty() && demand == Demand.RULE) {
             faults.add(combination + " only warned: " + warnings);
+        } else if (demand == Demand.SILENCE && !log.messages().isEmpty()) {
+            faults.add(combination + " warned without need: " + log.messages());
         } else if (journal.hasUnfencedWrite()
-                && (demand == Demand.RULE || warningsWith("polylock.fence").isEmpty())) {
+                && (demand != Demand.RULE_OR_WARNING
+                        || warningsWith("polylock.fence").isEmpty())) {
             faults.add(combination + " wrote without the fence: " + entries);
         }
         fenced += journal.hasFencedWrite() ? 1 : 0;

@@ -91,7 +91,7 @@ class ReactiveCombinationsTest {
                     && (cancelAt == Steps.NEVER
                             || declared == Declared.MONO
                             || declaration.hasAnyOf(REQUIRED, REQUIRES_NEW, NESTED, MANDATORY));
-            return works && result != Result.FUTURE ? Demand.RULE : Demand.RULE_OR_WARNING;
+            return works && result != Result.FUTURE ? Demand.SILENCE : Demand.RULE_OR_WARNING;
         }
     }
 

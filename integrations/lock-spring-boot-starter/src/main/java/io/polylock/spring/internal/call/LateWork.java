@@ -65,15 +65,20 @@ public final class LateWork {
                     "return a copy of a collection that other threads change");
             return;
         }
-        try {
-            call.reportEarlyRelease(
-                    "its result contains work that runs later ("
-                            + nameOf(parts.get(0).getClass()) + ")",
-                    "do the work before the result is built, or let that work call a @Locked method of another bean");
-        } catch (IllegalStateException refusal) {
-            parts.stream().filter(BaseStream.class::isInstance).forEach(part -> ((BaseStream<?, ?>) part).close());
-            throw refusal;
+        String cause = "its result contains work that runs later ("
+                + nameOf(parts.get(0).getClass()) + ")";
+        String remedy =
+                "do the work before the result is built, or let that work call a @Locked method of another bean";
+        if (parts.stream().allMatch(LateWork::isAsynchronous)) {
+            call.reportEarlyRelease(cause, remedy);
+        } else {
+            // No refusal, because a stream or a function may only use values that the method has read.
+            call.warnOfEarlyRelease(cause, remedy);
         }
+    }
+
+    private static boolean isAsynchronous(Object work) {
+        return ResultKind.supertypes(work.getClass()).map(Class::getName).anyMatch(ResultKind.ASYNCHRONOUS::contains);
     }
 
     public static List<Object> in(@Nullable Object value) {

@@ -2,7 +2,9 @@
 package io.polylock.spring.internal.hibernate;
 
 import io.polylock.spring.Locked;
+import io.polylock.spring.internal.call.ThreadLeases;
 import io.polylock.spring.internal.method.LockedMethods;
+import io.polylock.spring.internal.support.OpenInView;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Notes how Hibernate has loaded and written entities. A row can differ from its entity without another writer, and a session does not
- * keep the reason. Each note ends with the object of the session that is its key. An application without {@link Locked} gets no notes.
+ * keep the reason. Each note ends with the object of the session that is its key. Only open-in-view with {@link Locked} needs them.
  * Thread-safe.
  */
 final class EntityHistory
@@ -88,6 +90,10 @@ final class EntityHistory
         return Collections.synchronizedMap(new WeakHashMap<>());
     }
 
+    private static boolean needsNotes() {
+        return LockedMethods.exist() && OpenInView.isActive();
+    }
+
     static boolean isNativeResult(EntityEntry entry) {
         return NATIVE_RESULTS.contains(entry);
     }
@@ -114,14 +120,14 @@ final class EntityHistory
 
     @Override
     public void onFlush(FlushEvent event) {
-        if (LockedMethods.exist()) {
+        if (ThreadLeases.holdsLocks()) {
             FLUSHED_SESSIONS.add(event.getSession());
         }
     }
 
     @Override
     public void onPostLoad(PostLoadEvent event) {
-        if (!LockedMethods.exist()) {
+        if (!needsNotes()) {
             return;
         }
         Source source = SOURCES.get(event);
@@ -162,7 +168,7 @@ final class EntityHistory
 
     @Override
     public void onInitializeCollection(InitializeCollectionEvent event) {
-        if (LockedMethods.exist()) {
+        if (needsNotes()) {
             noteWhole(event.getCollection(), event.getSession());
         }
     }
@@ -185,7 +191,7 @@ final class EntityHistory
 
     /** The array becomes the loaded state of the entity. */
     private static void noteWritten(Object @Nullable [] state) {
-        if (state != null && LockedMethods.exist()) {
+        if (state != null && needsNotes()) {
             WRITTEN_STATES.add(state);
         }
     }

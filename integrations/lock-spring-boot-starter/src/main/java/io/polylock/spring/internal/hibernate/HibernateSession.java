@@ -6,7 +6,10 @@ import jakarta.persistence.EntityManager;
 import jakarta.transaction.Synchronization;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.hibernate.FlushMode;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -20,6 +23,10 @@ public record HibernateSession(SessionImplementor session) {
     /** A constant, so that its use needs no Hibernate. */
     public static final String REMEDY =
             "set spring.jpa.open-in-view=false, or load the entities only within the locked method";
+
+    private static final int FEW_ENTITIES = 32;
+    private static final Set<SessionImplementor> COMPARED =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     public static Optional<HibernateSession> of(EntityManager entityManager) {
         return entityManager.getDelegate() instanceof SessionImplementor session
@@ -42,6 +49,12 @@ public record HibernateSession(SessionImplementor session) {
         } catch (SQLException e) {
             return false; // The method cannot write on this connection either.
         }
+    }
+
+    /** Returns false for a large session after the first time, because a call for each of its entities would take quadratic time. */
+    public boolean tryStartComparison() {
+        return session.getPersistenceContextInternal().getNumberOfManagedEntities() <= FEW_ENTITIES
+                || COMPARED.add(session);
     }
 
     /** Counts the entities that the next flush would insert, update or delete. */

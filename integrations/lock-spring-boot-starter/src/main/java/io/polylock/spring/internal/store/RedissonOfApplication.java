@@ -24,16 +24,26 @@ public final class RedissonOfApplication {
             RedissonClient application, LockConnections connections, PolylockProperties properties) {
         properties.requireNoKeyPrefix("lock-redisson");
         RedissonLockBackend.of(application).close(); // refuses a wrapper and an old version
-        RedissonClient client = properties.sharePool()
-                ? application
-                : create(
-                        settings((Redisson) application, connections.poolSize(LockConnections.REDIS_POOL_SIZE)),
-                        connections);
+        RedissonClient client = properties.sharePool() ? application : copy((Redisson) application, connections);
         return RedissonLockBackend.of(client).withRetention(properties.retention());
     }
 
+    /** Connects now if the application's client has done so, because finding the master can take longer than a call waits. */
+    private static RedissonClient copy(Redisson application, LockConnections connections) {
+        Redisson copy =
+                create(settings(application, connections.poolSize(LockConnections.REDIS_POOL_SIZE)), connections);
+        try {
+            if (!application.getServiceManager().getCfg().isLazyInitialization()) {
+                var unused = copy.getCommandExecutor().getConnectionManager().getEntrySet();
+            }
+        } catch (RuntimeException e) {
+            LogFactory.getLog(Locked.class).debug("The Redisson client of the locks connects at the first call", e);
+        }
+        return copy;
+    }
+
     /** The threads are daemons, because a job may shut down its own client and end without closing the context. */
-    private static RedissonClient create(Config config, LockConnections connections) {
+    private static Redisson create(Config config, LockConnections connections) {
         CustomizableThreadFactory daemons = new CustomizableThreadFactory("polylock-redisson-");
         daemons.setDaemon(true);
         ExecutorService threads = Executors.newCachedThreadPool(daemons);
@@ -65,7 +75,7 @@ public final class RedissonOfApplication {
             BaseMasterSlaveServersConfig<?> servers = servers(config);
             servers.setMasterConnectionPoolSize(poolSize);
             servers.setMasterConnectionMinimumIdleSize(1);
-            servers.setSlaveConnectionMinimumIdleSize(1);
+            servers.setSlaveConnectionMinimumIdleSize(Math.min(1, servers.getSlaveConnectionMinimumIdleSize()));
         }
         return config;
     }

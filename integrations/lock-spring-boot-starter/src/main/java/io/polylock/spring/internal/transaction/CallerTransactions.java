@@ -8,6 +8,7 @@ import io.polylock.spring.internal.call.Transactions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -21,6 +22,9 @@ final class CallerTransactions implements Transactions.Caller {
     private final LockedCall call;
     private final Set<Object> resources = SpringTransactions.synchronizedResources();
     private final boolean hadUnknownEndAtStart = hasUnknownEnd();
+    private final Optional<OpenTransaction> broker = OpenTransaction.onBroker();
+    private final int transactionsAtStart = transactionsWithinBroker();
+
     // Volatile, because other advice may run the method on another thread.
     private volatile boolean suspendedByMethod;
     private volatile boolean methodHasTransaction;
@@ -77,7 +81,10 @@ final class CallerTransactions implements Transactions.Caller {
         writable.subList(0, Math.max(0, writable.size() - 1)).removeIf(OpenTransaction::isReadOnly);
         writable.removeIf(CallerTransactions::tryToSettle);
         boolean hasScope = TransactionSynchronizationManager.isSynchronizationActive();
-        if (writable.isEmpty() && hasScope && mayWriteAtTheEndOfScope()) {
+        if (writable.isEmpty() && broker.isPresent() && resources.isEmpty()) {
+            // Without a transaction of its own, the messages of the method may be what the lock protects.
+            writable = transactionsWithinBroker() == transactionsAtStart ? List.of(broker.get()) : List.of();
+        } else if (writable.isEmpty() && hasScope && mayWriteAtTheEndOfScope()) {
             writable = List.of(OpenTransaction.ofCurrentScope());
         }
         if (writable.isEmpty()) {
@@ -98,6 +105,10 @@ final class CallerTransactions implements Transactions.Caller {
         }
         transaction.commitLateWrites();
         return true;
+    }
+
+    private int transactionsWithinBroker() {
+        return broker.map(OpenTransaction::innerTransactions).orElse(0);
     }
 
     private boolean mayWriteAtTheEndOfScope() {

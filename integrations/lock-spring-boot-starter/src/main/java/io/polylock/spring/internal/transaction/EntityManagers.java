@@ -57,10 +57,12 @@ public final class EntityManagers {
             call.reportEarlyRelease(
                     "it runs on the connection of a finished transaction, which has no auto-commit", remedy);
         }
+        List<HibernateSession> compared =
+                sessions.stream().filter(HibernateSession::tryStartComparison).toList();
         long before =
-                sessions.stream().mapToLong(HibernateSession::pendingChanges).sum();
+                compared.stream().mapToLong(HibernateSession::pendingChanges).sum();
         return () -> {
-            if (sessions.stream().mapToLong(HibernateSession::pendingChanges).sum() > before) {
+            if (compared.stream().mapToLong(HibernateSession::pendingChanges).sum() > before) {
                 call.reportEarlyRelease(
                         "it has changed entities outside a transaction, so that they are written later or never",
                         remedy);

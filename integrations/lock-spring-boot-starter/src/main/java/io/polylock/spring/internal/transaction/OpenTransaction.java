@@ -4,6 +4,7 @@ package io.polylock.spring.internal.transaction;
 import io.polylock.LeaseLostException;
 import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.ThreadLeases;
+import io.polylock.spring.internal.support.OpenInView;
 import jakarta.transaction.Status;
 import jakarta.transaction.SystemException;
 import java.util.Collections;
@@ -63,9 +64,13 @@ public final class OpenTransaction {
     private volatile Phase phase = Phase.BEGINNING;
     private volatile boolean suspended;
     private Optional<Claims> claims = Optional.empty();
+    private int innerTransactions;
+    private final Runnable endOfView;
 
     private OpenTransaction(Optional<TransactionExecution> execution) {
         this.execution = execution;
+        this.endOfView =
+                execution.isPresent() && ofThread.isEmpty() ? OpenInView.beforeOutermostTransaction() : () -> {};
     }
 
     private static OpenTransaction addToThread(Optional<TransactionExecution> execution) {
@@ -77,6 +82,7 @@ public final class OpenTransaction {
     static void beforeBegin(TransactionExecution execution) {
         List<OpenTransaction> outer = OF_THREAD.get();
         if (!outer.isEmpty()) {
+            outer.forEach(transaction -> transaction.innerTransactions++);
             Set<Object> stillBound = SpringTransactions.synchronizedResources();
             outer.forEach(transaction -> stillBound.removeAll(transaction.resources));
             outer.get(outer.size() - 1).resources.addAll(stillBound);
@@ -90,9 +96,27 @@ public final class OpenTransaction {
                 .findFirst();
     }
 
-    /** Returns the transactions in which code on this thread can write, the outermost first. */
+    /** Returns the transactions in which code on this thread can write to a database, the outermost first. */
     public static List<OpenTransaction> writable() {
-        return OF_THREAD.get().stream().filter(OpenTransaction::isWritable).toList();
+        return OF_THREAD.get().stream()
+                .filter(each -> !each.isOnBroker() && each.isWritable())
+                .toList();
+    }
+
+    /** Returns the outermost transaction in which code on this thread can send messages. */
+    static Optional<OpenTransaction> onBroker() {
+        return OF_THREAD.get().stream()
+                .filter(each -> each.isOnBroker() && each.isWritable())
+                .findFirst();
+    }
+
+    private boolean isOnBroker() {
+        return ofManager().filter(SpringTransactions::isOfBroker).isPresent();
+    }
+
+    /** Counts the transactions that have begun within this one. */
+    int innerTransactions() {
+        return innerTransactions;
     }
 
     /** Includes the suspended ones. */
@@ -224,6 +248,7 @@ public final class OpenTransaction {
         if (!ofThread.remove(this)) {
             return;
         }
+        endOfView.run();
         if (status != TransactionSynchronization.STATUS_COMMITTED) {
             used.forEach(locks -> locks.attempts().notCommitted());
         }

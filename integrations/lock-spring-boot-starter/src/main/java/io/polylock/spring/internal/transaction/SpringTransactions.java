@@ -12,6 +12,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.mybatis.spring.SqlSessionHolder;
@@ -39,6 +40,8 @@ public final class SpringTransactions implements Transactions {
 
     public static final String RESTORES_AUTO_COMMIT = "mustRestoreAutoCommit";
 
+    private static final Pattern BROKER = Pattern.compile("org\\.springframework\\.(kafka|jms|amqp|pulsar)\\.");
+
     private static final String LOCK_FIRST = "put all @Locked annotations on the method that begins the transaction";
 
     private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
@@ -58,8 +61,13 @@ public final class SpringTransactions implements Transactions {
     /** Returns the resources of this thread that end with a transaction, or with a scope such as {@code SUPPORTS}. */
     static Set<Object> synchronizedResources() {
         Set<Object> found = boundResources();
-        found.removeIf(each -> !(each instanceof ResourceHolderSupport));
+        found.removeIf(each -> !(each instanceof ResourceHolderSupport) || isOfBroker(each));
         return found;
+    }
+
+    /** Whether a transaction or a resource belongs to a message broker, which has no data that the next holder of a lock reads. */
+    static boolean isOfBroker(Object part) {
+        return BROKER.matcher(part.getClass().getName()).lookingAt();
     }
 
     /** Includes objects of other types, which do not tell whether they belong to a transaction. */
