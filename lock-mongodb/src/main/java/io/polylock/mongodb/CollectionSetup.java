@@ -116,15 +116,14 @@ final class CollectionSetup {
         try {
             createIndex(deadline.share(2, Duration.ZERO));
         } catch (LockBackendException e) {
-            warn("old locks stay in " + commands + " until you create the index " + INDEX, e);
+            warn("old locks stay in " + commands + " until you create the index " + INDEX + ": "
+                    + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
         }
     }
 
-    static void warn(String message, LockBackendException failure) {
-        String reason = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+    static void warn(String message) {
         try {
-            LOG.log(Level.WARNING, message + ": " + reason);
-            LOG.log(Level.DEBUG, message, failure);
+            LOG.log(Level.WARNING, message);
         } catch (RuntimeException brokenHandler) {
             // The request must work even if the logging of the application fails.
         }

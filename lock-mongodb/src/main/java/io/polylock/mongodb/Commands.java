@@ -63,23 +63,19 @@ final class Commands {
 
     /** Runs a command that changes no lock. */
     BsonDocument read(BsonDocument command, Deadline deadline) {
-        requirePrimary(deadline);
-        try {
-            return send(command, deadline);
-        } catch (MongoException e) {
-            throw Failures.of(e, Outcome.NOT_APPLIED, toString());
-        }
+        return readUnless(Set.of(), command, deadline).orElseThrow();
     }
 
     /** As {@link #read}, but empty if the server answers with one of these errors. */
     Optional<BsonDocument> readUnless(Set<Integer> errorCodes, BsonDocument command, Deadline deadline) {
+        requirePrimary(deadline);
         try {
-            return Optional.of(read(command, deadline));
-        } catch (LockBackendException e) {
-            if (e.getCause() instanceof MongoException cause && errorCodes.contains(Failures.code(cause))) {
+            return Optional.of(send(command, deadline));
+        } catch (MongoException e) {
+            if (errorCodes.contains(Failures.code(e))) {
                 return Optional.empty();
             }
-            throw e;
+            throw Failures.of(e, Outcome.NOT_APPLIED, toString());
         }
     }
 

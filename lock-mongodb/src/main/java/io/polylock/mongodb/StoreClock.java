@@ -5,7 +5,6 @@ import com.mongodb.MongoException;
 import io.polylock.LockBackendException;
 import io.polylock.spi.Deadline;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
@@ -36,7 +35,7 @@ final class StoreClock {
     }
 
     BsonDocument addTo(BsonDocument command, Deadline deadline) {
-        BsonValue time = isBehindRouter(deadline) && !isShardHidden.get() ? ofShardIfOffered(deadline) : BsonNull.VALUE;
+        BsonValue time = isBehindRouter(deadline) && !isShardHidden.get() ? ofShard(deadline) : BsonNull.VALUE;
         return command.append(
                 "let", command.getDocument("let", new BsonDocument()).append("shardTime", time));
     }
@@ -52,31 +51,24 @@ final class StoreClock {
         return hello.orElseThrow();
     }
 
-    private BsonValue ofShardIfOffered(Deadline deadline) {
+    private BsonValue ofShard(Deadline deadline) {
+        BsonDocument command =
+                commands.named("aggregate").append("pipeline", FIRST_SHARD).append("cursor", new BsonDocument());
         try {
-            return ofShard(deadline);
-        } catch (LockBackendException e) {
-            if (!(e.getCause() instanceof MongoException cause
-                    && Failures.NOT_OFFERED.contains(Failures.code(cause)))) {
-                throw e;
-            }
-            if (!isShardHidden.getAndSet(true)) {
+            Optional<BsonDocument> reply = commands.readIfOffered(command, deadline);
+            if (reply.isEmpty() && !isShardHidden.getAndSet(true)) {
                 CollectionSetup.warn(
                         "leases in " + commands
-                                + " end by the clock of each router, so keep these clocks synchronised, or grant collStats and restart",
-                        e);
+                                + " end by the clock of each router, so keep these clocks synchronised, or grant collStats and restart");
             }
-            return BsonNull.VALUE;
+            return reply.flatMap(found -> Commands.firstBatch(found).stream().findFirst())
+                    .<BsonValue>map(shard -> shard.getDateTime("localTime"))
+                    .orElse(BsonNull.VALUE);
+        } catch (LockBackendException e) {
+            if (e.getCause() instanceof MongoException cause && Failures.code(cause) == Failures.NAMESPACE_NOT_FOUND) {
+                return BsonNull.VALUE; // A missing database has neither a shard nor a lock.
+            }
+            throw e;
         }
-    }
-
-    /** A missing database has neither a shard nor a lock. */
-    private BsonValue ofShard(Deadline deadline) {
-        BsonDocument command = commands.named("aggregate").append("pipeline", FIRST_SHARD);
-        return commands.readUnless(
-                        Set.of(Failures.NAMESPACE_NOT_FOUND), command.append("cursor", new BsonDocument()), deadline)
-                .flatMap(reply -> Commands.firstBatch(reply).stream().findFirst())
-                .<BsonValue>map(shard -> shard.getDateTime("localTime"))
-                .orElse(BsonNull.VALUE);
     }
 }
