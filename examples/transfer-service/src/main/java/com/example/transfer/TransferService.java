@@ -17,16 +17,22 @@ class TransferService {
         this.receipts = receipts;
     }
 
-    /** Carries out a transfer. Both accounts are locked until the transaction has ended, in all processes. */
+    // snippet: request-twice
+    /** Carries out a transfer once. Its id and both accounts are locked until the transaction has ended, in all processes. */
+    @Locked(value = "transfers", key = "#transfer.id")
     @Locked(value = "accounts", key = "{#transfer.payer, #transfer.payee}")
     @Transactional
     public void transfer(Transfer transfer) {
-        if (!receipts.existsById(transfer.id())) {
+        Optional<Receipt> earlier = receipts.findById(transfer.id());
+        if (earlier.isEmpty()) {
             account(transfer.payer()).withdraw(transfer.amount());
             account(transfer.payee()).deposit(transfer.amount());
             receipts.save(new Receipt(transfer));
+        } else if (!earlier.get().isFor(transfer)) {
+            throw new TransferRefusedException("the id " + transfer.id() + " belongs to another transfer");
         }
     }
+    // end
 
     public Optional<Long> balance(long account) {
         return accounts.findById(account).map(Account::balance);

@@ -90,6 +90,37 @@ class TransferServiceIT {
     }
 
     @Test
+    void anIdWithAnotherAmountIsRefused() throws Exception {
+        database().openAccount(911, 100);
+        database().openAccount(912, 0);
+        String transfer = transfer(911, 912);
+
+        assertThat(await(PROCESSES.get(0).post("/transfers", transfer)).statusCode())
+                .isEqualTo(200);
+        assertThat(await(PROCESSES.get(1).post("/transfers", transfer.replace("1}", "2}")))
+                        .statusCode())
+                .isEqualTo(422);
+        assertThat(balance(912)).isEqualTo(1);
+    }
+
+    @Test
+    void anIdOnOtherAccountsAtTheSameTimeRunsOnce() throws Exception {
+        for (int account : List.of(921, 922, 931, 932)) {
+            database().openAccount(account, 100);
+        }
+
+        for (int i = 0; i < 20; i++) {
+            String transfer = transfer(921, 922);
+            var one = PROCESSES.get(0).post("/transfers", transfer);
+            var other = PROCESSES.get(1).post("/transfers", transfer.replace(": 92", ": 93"));
+            assertThat(List.of(await(one).statusCode(), await(other).statusCode()))
+                    .containsExactlyInAnyOrder(200, 422);
+        }
+
+        assertThat(balance(922) + balance(932)).isEqualTo(220);
+    }
+
+    @Test
     void concurrentTransfersLoseNoUpdate() throws Exception {
         for (int pair = 0; pair < PAIRS; pair++) {
             database().openAccount(100 + pair, 10_000);
