@@ -40,6 +40,9 @@ record ResultTable(String title, String description, List<Part> parts) {
                     Workload.RUSH,
                     "Calls arrive at a fixed rate, wait for at most 500 ms, and hold the lock for 10 ms. The store is 2 ms away."
                             + " The figures are the calls served per second."),
+            of(
+                    Workload.TRANSFER,
+                    "8 threads read and update two of 1,000 accounts in a transaction, on loopback. The figures are transfers per second."),
             new ResultTable(
                     Workload.MANAGERS_16.title(),
                     "The same, but each thread has its own client, and calls again at once or after a pause of 5 ms. Fairness"

@@ -15,6 +15,7 @@ enum Workload {
     ACQUIRE_ALL("Several locks with acquireAll"),
     CONTENDED("One contended lock"),
     RUSH("A rush on one lock"),
+    TRANSFER("A transfer"),
     UNCONTENDED("An uncontended lock on loopback"),
     UNCONTENDED_DELAYED("An uncontended lock with a delay"),
     WAITING("The cost of waiting"),
@@ -82,6 +83,7 @@ enum Workload {
         }
         return switch (this) {
             case RUSH -> BY_URL.contains(candidate) || OTHERS_IN_A_RUSH.contains(candidate);
+            case TRANSFER -> candidate == Candidate.POLYLOCK_POSTGRES || candidate == Candidate.POLYLOCK_MYSQL;
             case BUSY -> candidate.role() != Role.BARE;
             case BUSY_CROWD, BUSY_ASYNC, BUSY_CALL_ASYNC, ACQUIRE_ALL -> candidate.role() == Role.POLYLOCK;
             case CONTENDED -> candidate.waits();
@@ -136,6 +138,7 @@ enum Workload {
             case ACQUIRE_ALL -> client.run(Loads.acquireAll(delayed, plan.seconds(0.25)));
             case CONTENDED -> client.run(Loads.contended(direct, 16, plan.seconds(2)));
             case RUSH -> client.run(new Rush(delayed, plan.seconds(1.25), plan.seconds(2)));
+            case TRANSFER -> Transfers.measure(setup, plan.seconds(3));
             case UNCONTENDED -> client.run(Loads.uncontended(direct, plan.seconds(0.6)));
             case UNCONTENDED_DELAYED -> client.run(Loads.uncontended(delayed, plan.seconds(0.25)));
             case WAITING -> ServerCosts.waiting(setup, 100, plan.seconds(8));

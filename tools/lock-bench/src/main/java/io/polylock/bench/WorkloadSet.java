@@ -13,6 +13,7 @@ enum WorkloadSet {
     ACQUIRE_ALL,
     CONTENDED,
     RUSH,
+    TRANSFER,
     UNCONTENDED,
     WAITING,
     RENEWAL,
@@ -31,6 +32,7 @@ enum WorkloadSet {
             case CONTENDED -> List.of(Workload.CONTENDED);
             case RUSH -> List.of(Workload.RUSH);
             case UNCONTENDED -> List.of(Workload.UNCONTENDED, Workload.UNCONTENDED_DELAYED);
+            case TRANSFER -> List.of(Workload.TRANSFER);
             case WAITING -> List.of(Workload.WAITING);
             case RENEWAL -> List.of(Workload.RENEWAL);
             case FIRST_CALL -> List.of(Workload.FIRST_CALL);
