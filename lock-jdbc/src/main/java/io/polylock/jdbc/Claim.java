@@ -7,7 +7,9 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.jdbc.ClaimRefusedException.Reason;
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.fence.ClaimedLeases;
 import io.polylock.jdbc.internal.fence.FenceConnection;
+import io.polylock.jdbc.internal.fence.FenceName;
 import io.polylock.jdbc.internal.fence.FenceTable;
 import io.polylock.jdbc.internal.fence.FenceTable.Holder;
 import io.polylock.jdbc.internal.fence.FenceTable.Row;
@@ -19,6 +21,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The rows of the {@link Fence} that one transaction has claimed. Belongs to the thread of that transaction. */
@@ -30,17 +33,34 @@ public final class Claim {
     private static final Duration LONGEST_WAIT = Duration.ofDays(1);
     private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
 
-    /** Whether the transaction can have read anything. */
-    enum Snapshot {
-        NONE,
-        POSSIBLE
+    /** When the rows are compared with the snapshot of the transaction. */
+    enum Comparison {
+        NEVER,
+        NOW,
+        LATER
     }
 
+    /** The time in which the loss of a lease ends the transaction. */
+    public interface Watch extends AutoCloseable {
+
+        /** Ends that time. The connection is not touched afterwards. */
+        @Override
+        void close();
+    }
+
+    private final FenceName name;
+    private final ClaimedLeases claimed;
+    private final Connection connection;
     private final List<Lease> leases;
     private final Duration wait;
     private Optional<Holder> holder = Optional.empty();
 
-    Claim(Collection<Lease> leases, Duration wait) {
+    private boolean isConfirmed = true;
+
+    Claim(FenceName name, ClaimedLeases claimed, Connection connection, Collection<Lease> leases, Duration wait) {
+        this.name = name;
+        this.claimed = claimed;
+        this.connection = Objects.requireNonNull(connection, "connection");
         if (wait.isNegative()) {
             throw new IllegalArgumentException("the wait must not be negative but was " + wait);
         }
@@ -65,8 +85,44 @@ public final class Claim {
         try {
             return holder.isPresent()
                     && Product.of(other).isPresent()
-                    && FenceTable.of(other)
+                    && FenceTable.of(other, name)
                             .isOpen(new FenceConnection(other, Deadline.in(CHECK_TIME_LIMIT)), holder.get());
+        } catch (SQLException e) {
+            throw failed(e);
+        }
+    }
+
+    /** Returns false between {@link Fence#reserve} and {@link #confirm}, unless there is nothing to confirm. */
+    public boolean isConfirmed() {
+        return isConfirmed;
+    }
+
+    /**
+     * Completes {@link Fence#reserve}. Call it just before the commit. Does nothing if the claim is confirmed.
+     *
+     * @throws ClaimRefusedException if the snapshot of the transaction is stale; it must be rolled back
+     * @throws LockBackendException if a statement failed
+     */
+    public void confirm() {
+        if (!isConfirmed) {
+            send(Comparison.NOW);
+        }
+    }
+
+    /**
+     * Lets the loss of a lease abort the connection one second later, so that a holder that hangs does not keep the rows.
+     *
+     * @return the watch, which must be closed before the commit or rollback
+     * @throws LockBackendException if the connection is closed
+     */
+    public Watch abortOnLoss() {
+        if (isEmpty()) {
+            return () -> {};
+        }
+        try {
+            FenceTable table = FenceTable.of(connection, name);
+            Connection open = connection; // The step must not refer to the leases.
+            return claimed.abortOnLoss(leases, () -> table.abort(open))::run;
         } catch (SQLException e) {
             throw failed(e);
         }
@@ -77,30 +133,52 @@ public final class Claim {
     }
 
     /** Checks the leases before, and again with the rows, because they may end during the wait. */
-    void make(Connection connection, Snapshot snapshot) {
-        List<Row> rows = leases.stream().map(Claim::rowOf).toList();
+    void make(Comparison comparison) {
         requireHeld();
-        try {
-            requireTransaction(connection);
-            FenceTable table = FenceTable.of(connection);
-            FenceConnection timed = new FenceConnection(connection, Deadline.in(wait));
-            for (int from = 0; from < rows.size(); from += FenceTable.BATCH) {
-                make(table, timed, snapshot, rows.subList(from, Math.min(rows.size(), from + FenceTable.BATCH)));
-            }
-        } catch (SQLException e) {
-            throw failed(e);
-        }
+        send(comparison);
         requireHeld();
     }
 
-    private static Row rowOf(Lease lease) {
+    private void send(Comparison wanted) {
+        List<Row> rows = leases.stream().map(this::rowOf).toList();
+        try {
+            requireTransaction(connection);
+            FenceTable table = FenceTable.of(connection, name);
+            FenceConnection timed = new FenceConnection(connection, Deadline.in(wait));
+            Comparison needed = wanted != Comparison.NEVER && table.needsComparison(timed) ? wanted : Comparison.NEVER;
+            for (int from = 0; from < rows.size(); from += FenceTable.BATCH) {
+                int to = Math.min(rows.size(), from + FenceTable.BATCH);
+                List<FenceTable.Stored> stored = sendBatch(table, timed, needed, rows.subList(from, to));
+                leases.subList(from, to).forEach(lease -> accept(lease, stored));
+            }
+            isConfirmed = needed != Comparison.LATER;
+        } catch (SQLException e) {
+            throw failed(e);
+        }
+    }
+
+    private void accept(Lease lease, List<FenceTable.Stored> rows) {
+        long token = lease.fencingToken().orElseThrow();
+        FenceTable.Stored row = rows.stream()
+                .filter(each -> each.name().equals(lease.lockName()) && each.token() <= token)
+                .findAny()
+                .orElseThrow(
+                        () -> outdated(
+                                lease.lockName(),
+                                "has the token " + token
+                                        + ", and its row has a larger one (if new leases get this too, the clock of the store of the locks has gone back)"));
+        claimed.claimed(lease, row.position());
+        holder = Optional.of(row.holder());
+    }
+
+    private Row rowOf(Lease lease) {
         long token = lease.fencingToken()
                 .orElseThrow(
                         () -> new IllegalArgumentException(
                                 "lock '" + lease.lockName()
                                         + "' has no fencing token for the fence; use a store with tokens, or a quorum without tokens=unfenced"));
         return new Row(
-                lease.lockName(), token, RETENTION.plus(lease.remaining()).toSeconds());
+                lease.lockName(), token, RETENTION.plus(lease.remaining()).toSeconds(), claimed.positionOf(lease));
     }
 
     static void requireTransaction(Connection connection) throws SQLException {
@@ -110,21 +188,13 @@ public final class Claim {
         }
     }
 
-    private void make(FenceTable table, FenceConnection connection, Snapshot snapshot, List<Row> batch) {
+    private List<FenceTable.Stored> sendBatch(
+            FenceTable table, FenceConnection timed, Comparison comparison, List<Row> batch) throws SQLException {
         try {
-            if (snapshot == Snapshot.POSSIBLE && table.findsStaleSnapshot(connection, batch)) {
+            if (comparison == Comparison.NOW && table.findsStaleSnapshot(timed, batch)) {
                 throw staleSnapshot();
             }
-            List<FenceTable.Stored> stored = table.claim(connection, batch);
-            for (Row row : batch) {
-                if (stored.stream().noneMatch(each -> each.name().equals(row.name()) && each.token() == row.token())) {
-                    throw outdated(
-                            row.name(),
-                            "has the token " + row.token()
-                                    + ", and its row has a larger one (if new leases get this too, the clock of the store of the locks has gone back)");
-                }
-            }
-            holder = Optional.of(stored.get(0).holder());
+            return comparison == Comparison.LATER ? table.lock(timed, batch) : table.claim(timed, batch);
         } catch (SQLException e) {
             throw switch (table.failureOf(e)) {
                 case STALE_SNAPSHOT -> withCause(staleSnapshot(), e);
@@ -132,7 +202,7 @@ public final class Claim {
                 case MISSING_TABLE ->
                     new LockBackendException(
                             Outcome.REFUSED,
-                            "the database has no table polylock_fence; run io/polylock/jdbc/"
+                            "there is no table " + name + " " + table.place(connection) + "; run io/polylock/jdbc/"
                                     + table.schemaFile().file()
                                     + " in a migration, call createTable(), or set polylock.create-table=true in Spring Boot",
                             e);
@@ -149,10 +219,10 @@ public final class Claim {
         }
     }
 
-    private static ClaimRefusedException outdated(String name, String cause) {
+    private static ClaimRefusedException outdated(String lock, String cause) {
         return new ClaimRefusedException(
                 Reason.OUTDATED_LEASE,
-                "the fence refused the transaction, because its lease on lock '" + name + "' " + cause
+                "the fence refused the transaction, because its lease on lock '" + lock + "' " + cause
                         + "; retry with a new lease");
     }
 
@@ -160,7 +230,8 @@ public final class Claim {
         return new ClaimRefusedException(
                 Reason.STALE_SNAPSHOT,
                 "the fence refused the transaction, because its snapshot lacks a commit of the last holder of "
-                        + locks() + "; retry in a new transaction, and acquire all locks before it begins");
+                        + locks()
+                        + "; retry in a new transaction, and acquire all locks before it begins, or use @Locked(fenced = false) if the lock guards no data of this transaction");
     }
 
     private LockTimeoutException busyRow() {
@@ -169,7 +240,7 @@ public final class Claim {
                 wait,
                 Optional.empty(),
                 Optional.of("an open transaction that has claimed " + locks()
-                        + " in polylock_fence; retry, and let the database end"
+                        + " in " + name + "; retry, and let the database end"
                         + " the transactions of paused holders: idle_in_transaction_session_timeout on PostgreSQL,"
                         + " idle_transaction_timeout on MariaDB, wait_timeout on MySQL"));
     }
@@ -177,7 +248,7 @@ public final class Claim {
     private LockBackendException failed(SQLException cause) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "the claim of " + locks() + " in polylock_fence failed (SQLState " + cause.getSQLState() + ")",
+                "the claim of " + locks() + " in " + name + " failed (SQLState " + cause.getSQLState() + ")",
                 cause);
     }
 

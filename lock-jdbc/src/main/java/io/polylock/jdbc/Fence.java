@@ -4,7 +4,14 @@ package io.polylock.jdbc;
 import io.polylock.Lease;
 import io.polylock.internal.support.ModuleVersions;
 import io.polylock.jdbc.internal.Product;
+import io.polylock.jdbc.internal.fence.ClaimedLeases;
+import io.polylock.jdbc.internal.fence.FenceConnection;
 import io.polylock.jdbc.internal.fence.FenceMaintenance;
+import io.polylock.jdbc.internal.fence.FenceName;
+import io.polylock.jdbc.internal.fence.FenceTable;
+import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -23,11 +30,24 @@ import javax.sql.DataSource;
  */
 public final class Fence {
 
+    private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
+
+    private final FenceMaintenance.Connections connections;
+    private final FenceName name;
     private final FenceMaintenance maintenance;
+    private final ClaimedLeases claimed;
 
     Fence(FenceMaintenance.Connections connections) {
+        this(connections, FenceName.DEFAULT);
+    }
+
+    private Fence(FenceMaintenance.Connections connections, FenceName name) {
         ModuleVersions.requireEqual(Fence.class);
-        this.maintenance = new FenceMaintenance(connections);
+        BackendThreads threads = new BackendThreads("polylock-fence", LockClock.system());
+        this.connections = connections;
+        this.name = name;
+        this.maintenance = new FenceMaintenance(connections, name, threads);
+        this.claimed = new ClaimedLeases(threads);
     }
 
     /**
@@ -42,6 +62,24 @@ public final class Fence {
                 task.run(connection);
             }
         });
+    }
+
+    /**
+     * Returns the fence with another table. Applications that use the same lock names in different stores, or with different prefixes,
+     * need a table each.
+     *
+     * @param table {@code table} or {@code schema.table}, of lower-case letters, digits and underscores
+     * @throws IllegalArgumentException if the name is invalid
+     */
+    public Fence withTable(String table) {
+        return new Fence(connections, FenceName.of(table));
+    }
+
+    /**
+     * Logs a warning if the database would keep the rows of a vanished machine for hours. Returns at once. The first claim does this too.
+     */
+    public void checkTimeouts() {
+        maintenance.checkTimeout();
     }
 
     /**
@@ -60,7 +98,7 @@ public final class Fence {
      *
      * @param connection in the transaction that then reads and writes; the application ends it
      * @param wait the longest wait for rows that other transactions hold; rounded up to whole seconds, and to at least one
-     * @return the claim, needed only for {@link Claim#covers}
+     * @return the claim
      * @throws ClaimRefusedException if a lease is outdated, or the snapshot of the transaction is stale
      * @throws io.polylock.LockTimeoutException if another transaction held a row until the end of the wait
      * @throws io.polylock.LockBackendException if the table is missing, the database is another product, or a statement failed
@@ -68,21 +106,29 @@ public final class Fence {
      * @throws IllegalStateException if the connection is in autocommit mode; nothing was sent
      */
     public Claim claim(Connection connection, Duration wait, Collection<Lease> leases) {
-        return make(new Claim(leases, wait), connection, Claim.Snapshot.POSSIBLE);
+        return make(connection, wait, leases, Claim.Comparison.NOW);
     }
 
     /**
-     * Like {@link #claim}, for a transaction that has not read yet. On MySQL and MariaDB it takes two statements instead of five, because it
+     * Like {@link #claim}, but compares the snapshot only in {@link Claim#confirm}, which must precede the commit. On MySQL and MariaDB the
+     * comparison takes the snapshot of a transaction that has only written so far, which would then miss the commits for which it waits later.
+     */
+    public Claim reserve(Connection connection, Duration wait, Collection<Lease> leases) {
+        return make(connection, wait, leases, Claim.Comparison.LATER);
+    }
+
+    /**
+     * Like {@link #claim}, for a transaction that has not read yet. On MySQL and MariaDB it saves a statement, because it
      * does not check the snapshot. A transaction that has read already can then lose an update without an exception.
      */
     public Claim claimFirst(Connection connection, Duration wait, Collection<Lease> leases) {
-        return make(new Claim(leases, wait), connection, Claim.Snapshot.NONE);
+        return make(connection, wait, leases, Claim.Comparison.NEVER);
     }
 
-    private Claim make(Claim claim, Connection connection, Claim.Snapshot snapshot) {
-        Objects.requireNonNull(connection, "connection");
+    private Claim make(Connection connection, Duration wait, Collection<Lease> leases, Claim.Comparison comparison) {
+        Claim claim = new Claim(name, claimed, connection, leases, wait);
         if (!claim.isEmpty()) {
-            claim.make(connection, snapshot);
+            claim.make(comparison);
             maintenance.afterClaim(connection);
         }
         return claim;
@@ -95,5 +141,16 @@ public final class Fence {
      */
     public static boolean supports(Connection connection) throws SQLException {
         return Product.of(connection).isPresent();
+    }
+
+    /**
+     * Returns whether the server, the session or the user of a {@linkplain #supports supported} database can only read, so that its
+     * transactions need no claim.
+     *
+     * @throws SQLException as the driver throws it
+     */
+    public static boolean isReadOnly(Connection connection) throws SQLException {
+        return FenceTable.of(connection, FenceName.DEFAULT)
+                .isReadOnly(new FenceConnection(connection, Deadline.in(CHECK_TIME_LIMIT)));
     }
 }

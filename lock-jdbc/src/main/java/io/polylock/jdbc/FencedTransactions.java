@@ -15,6 +15,7 @@ import org.jdbi.v3.core.HandleCallback;
 import org.jdbi.v3.core.HandleConsumer;
 import org.jdbi.v3.core.Handles;
 import org.jdbi.v3.core.Jdbi;
+import org.jdbi.v3.core.JdbiException;
 import org.jspecify.annotations.Nullable;
 
 /** Runs transactions of Jdbi under a lock and behind the {@link Fence}. Keep one object for each database. Thread-safe. */
@@ -23,9 +24,13 @@ public final class FencedTransactions {
     private final Jdbi jdbi;
     private final Fence fence;
 
-    private FencedTransactions(Jdbi jdbi) {
+    private FencedTransactions(Jdbi jdbi, Fence fence) {
         this.jdbi = jdbi;
-        this.fence = new Fence(task -> {
+        this.fence = fence;
+    }
+
+    private static Fence fenceOf(Jdbi jdbi) {
+        return new Fence(task -> {
             try (Handle handle = jdbi.open()) {
                 // On a single connection, the handle would roll back the transaction of another thread.
                 handle.getConfig(Handles.class).setForceEndTransactions(false);
@@ -42,7 +47,12 @@ public final class FencedTransactions {
      * @param jdbi on PostgreSQL, MySQL or MariaDB, with connections in autocommit mode
      */
     public static FencedTransactions of(Jdbi jdbi) {
-        return new FencedTransactions(Objects.requireNonNull(jdbi, "jdbi"));
+        return new FencedTransactions(Objects.requireNonNull(jdbi, "jdbi"), fenceOf(jdbi));
+    }
+
+    /** Returns the transactions with another table, like {@link Fence#withTable}. */
+    public FencedTransactions withTable(String table) {
+        return new FencedTransactions(jdbi, fence.withTable(table));
     }
 
     /** Creates the table like {@link Fence#createTable}. */
@@ -72,11 +82,16 @@ public final class FencedTransactions {
             return jdbi.withHandle(handle -> withoutTransaction(handle).inTransaction(transaction -> {
                 Duration rest = Collections.max(List.of(
                         Duration.ZERO, wait.minusNanos(LockClock.system().nanoTime() - startNanos)));
-                fence.claimFirst(transaction.getConnection(), rest, List.of(lease));
-                T result = callback.withHandle(transaction);
-                if (!lease.isHeld()) {
-                    lease.close(); // throws with the cause of the loss
+                Claim.Watch watch = fence.claimFirst(transaction.getConnection(), rest, List.of(lease))
+                        .abortOnLoss();
+                T result;
+                try (watch) {
+                    result = callback.withHandle(transaction);
+                } catch (JdbiException maybeAborted) {
+                    throwIfLost(lease);
+                    throw maybeAborted;
                 }
+                throwIfLost(lease);
                 return result;
             }));
         } finally {
@@ -88,6 +103,12 @@ public final class FencedTransactions {
     public <X extends Exception> void run(DistributedLock lock, Duration wait, HandleConsumer<X> callback)
             throws X, InterruptedException {
         call(lock, wait, callback.asCallback());
+    }
+
+    private static void throwIfLost(Lease lease) {
+        if (!lease.isHeld()) {
+            lease.close(); // throws with the cause of the loss
+        }
     }
 
     private static Handle withoutTransaction(Handle handle) {

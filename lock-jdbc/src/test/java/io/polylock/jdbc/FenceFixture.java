@@ -135,7 +135,7 @@ final class FenceFixture implements AutoCloseable {
         return number(
                 isPostgres()
                         ? "SELECT count(*) FROM pg_locks WHERE NOT granted"
-                        : "SELECT count(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE '%INSERT INTO polylock_fence%'"
+                        : "SELECT count(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE '%INSERT INTO `polylock_fence`%'"
                                 + " AND ID <> CONNECTION_ID()");
     }
 

@@ -10,6 +10,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -104,8 +105,18 @@ public final class HostListScenarios {
         return url.replace(Firewall.address(url), Firewall.address(url) + "," + Firewall.address(other));
     }
 
+    /** A data source shows only the hosts to which it connects; {@link #refusesAlternatingWriters} covers it. */
     private void refusesTwoWriters() {
-        Outages.isRefused(url, "two writable hosts that are not one cluster");
+        try (LockBackend backend = LockBackend.open(BackendUrl.parse(url))) {
+            assertTwoWriters(backend);
+        }
+    }
+
+    private static void assertTwoWriters(LockBackend backend) {
+        LockBackendException refusal = failure(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
+
+        assertThat(refusal).hasMessageContaining("two writable hosts that are not one cluster");
+        assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
     }
 
     private void acceptsTwoWaysToOneServer() throws IOException {
@@ -131,10 +142,7 @@ public final class HostListScenarios {
                 var unused = catchThrowable(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
             }
 
-            LockBackendException failure = failure(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
-
-            assertThat(failure).hasMessageContaining("two writable hosts");
-            assertThat(failure.outcome()).isEqualTo(Outcome.REFUSED);
+            assertTwoWriters(backend);
         }
     }
 

@@ -12,6 +12,7 @@ import io.polylock.servers.PostgresServer;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jdbi.v3.core.Handle;
 import org.jdbi.v3.core.Jdbi;
@@ -104,6 +105,22 @@ class PostgresFenceIT {
             assertThatExceptionOfType(LockBackendException.class)
                     .isThrownBy(() -> db.fence.claim(h2, PATIENCE, List.of(db.lease("a"))))
                     .withMessageContaining("needs PostgreSQL, MySQL or MariaDB");
+        }
+    }
+
+    @Test
+    void aClaimOfALongJobDoesNotPassAllOldVersionsOfItsRow() throws InterruptedException {
+        try (PostgresServer server = PostgresServer.start();
+                FenceFixture db = new FenceFixture(server.url())) {
+            Lease lease = db.lease("job");
+            Handle transaction = db.begin();
+            String pages = "SELECT pg_stat_get_xact_blocks_fetched('polylock_fence'::regclass)";
+            IntStream.range(0, 3_000).forEach(item -> db.claim(transaction, lease));
+            long before = FenceFixture.number(transaction, pages);
+
+            IntStream.range(0, 100).forEach(item -> db.claim(transaction, lease));
+
+            assertThat(FenceFixture.number(transaction, pages) - before).isBetween(100L, 1_000L);
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import io.polylock.spring.internal.advice.LockedInterceptor;
 import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.call.SharedCaches;
 import io.polylock.spring.internal.call.StaleData;
@@ -23,6 +24,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
@@ -54,6 +56,13 @@ final class LateConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor polylockInnerAdvisor(@Qualifier("polylockMethods") LockedMethods methods) {
         return new DefaultPointcutAdvisor(methods, (MethodInterceptor) LockedCall::invokeInnerAdvice);
+    }
+
+    @Bean
+    @Lazy
+    LockedCalls polylockLockedCalls(
+            @Qualifier("polylockAdvisor") DefaultPointcutAdvisor advisor, PolylockProperties properties) {
+        return new LockedCalls((LockedInterceptor) advisor.getAdvice(), properties.ttl());
     }
 
     @Bean

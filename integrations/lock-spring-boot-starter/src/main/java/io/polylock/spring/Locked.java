@@ -98,6 +98,12 @@ public @interface Locked {
     /** Returns when the lock is released if the caller has a transaction. */
     ReleaseAfter releaseAfter() default ReleaseAfter.CALLER_TRANSACTION;
 
+    /**
+     * Returns whether {@code polylock.fence} covers this lock. Set it to false for a lock that guards no SQL data of its caller's
+     * transaction, such as one around a call to another system.
+     */
+    boolean fenced() default true;
+
     /** Returns what the call does if another owner holds the lock until the end of the wait. */
     IfLocked ifLocked() default IfLocked.FAIL;
 

@@ -78,9 +78,8 @@ public final class PolylockAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static CallFence polylockFence(@Qualifier(BeanFactoryHolder.NAME) BeanFactoryHolder beans) {
-        if (!Binder.get(beans.get().getBean("environment", Environment.class))
-                .bind("polylock.fence", Boolean.class)
-                .orElse(false)) {
+        Binder settings = Binder.get(beans.get().getBean("environment", Environment.class));
+        if (!settings.bind("polylock.fence", Boolean.class).orElse(false)) {
             return CallFence.OFF;
         }
         ClassLoader loader = CallFence.class.getClassLoader();
@@ -94,7 +93,8 @@ public final class PolylockAutoConfiguration {
                     "polylock.fence needs the module lock-jdbc",
                     "add the dependency io.polylock:lock-jdbc; the locks stay in their store");
         }
-        return new SpringFence(beans.get());
+        return new SpringFence(
+                beans.get(), settings.bind("polylock.fence-table", String.class).orElse("polylock_fence"));
     }
 
     @Bean
@@ -120,11 +120,12 @@ public final class PolylockAutoConfiguration {
                 PolylockProperties properties,
                 ObjectProvider<LockStore> stores,
                 ObjectProvider<LockListener> listeners,
+                @Qualifier("polylockFence") CallFence fence,
                 BeanFactory beans) {
             return LockManagerOpener.open(
                     properties,
                     stores.orderedStream().toList(),
-                    listeners.orderedStream().toList(),
+                    fence.addListenerTo(listeners.orderedStream().toList()),
                     beans);
         }
 
@@ -132,8 +133,12 @@ public final class PolylockAutoConfiguration {
         @Bean
         @Lazy
         @ConditionalOnMissingBean
-        ManagerOptions polylockManagerOptions(PolylockProperties properties, ObjectProvider<LockListener> listeners) {
-            return properties.managerOptions(listeners.orderedStream().toList());
+        ManagerOptions polylockManagerOptions(
+                PolylockProperties properties,
+                ObjectProvider<LockListener> listeners,
+                @Qualifier("polylockFence") CallFence fence) {
+            return properties.managerOptions(
+                    fence.addListenerTo(listeners.orderedStream().toList()));
         }
 
         @Bean

@@ -13,6 +13,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
@@ -38,7 +40,7 @@ class FencedShop {
         long n;
     }
 
-    /** All lock "a". */
+    /** Most lock "a". */
     static class Methods {
         @Locked("a")
         @Transactional
@@ -81,6 +83,15 @@ class FencedShop {
             work.run();
         }
 
+        @Locked(value = "a", fenced = false)
+        public void unfenced(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "accounts", key = "#p0")
+        @Transactional
+        public void onAccount(int id) {}
+
         @Locked("a")
         public Mono<String> reactive() {
             return Mono.just("result");
@@ -99,7 +110,9 @@ class FencedShop {
 
     @Bean
     HikariDataSource secondPool(Environment settings) {
-        return pool(settings);
+        HikariDataSource second = pool(settings);
+        second.setReadOnly(settings.containsProperty("read-only-second"));
+        return second;
     }
 
     @Bean
@@ -114,6 +127,9 @@ class FencedShop {
     @Bean
     @Primary
     PlatformTransactionManager first(Environment settings, DataSource pool, EntityManagerFactory entities) {
+        if (settings.containsProperty("lazy")) {
+            return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(new DelegatingDataSource(pool)));
+        }
         return settings.containsProperty("jpa")
                 ? new JpaTransactionManager(entities)
                 : new JdbcTransactionManager(pool);

@@ -102,12 +102,12 @@ final class Judge implements AutoCloseable {
         fenced += journal.hasFencedWrite() ? 1 : 0;
     }
 
-    private List<String> warningsWith(String text) {
+    List<String> warningsWith(String text) {
         return log.messages().stream().filter(message -> message.contains(text)).toList();
     }
 
     /** The starter logs a warning once, but it must excuse only the call that has caused it. */
-    private void forgetWarnings() {
+    void forgetWarnings() {
         log.clear();
         if (context.containsBean("polylockStaleData")) {
             Object warnings = ReflectionTestUtils.getField(context.getBean("polylockStaleData"), "warnings");

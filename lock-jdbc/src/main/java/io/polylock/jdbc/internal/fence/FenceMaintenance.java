@@ -7,7 +7,6 @@ import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
-import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
@@ -17,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Creates the fence table and deletes its idle rows, on a connection of its own in auto-commit mode. Thread-safe. */
 public final class FenceMaintenance {
@@ -28,7 +28,9 @@ public final class FenceMaintenance {
     private static final String BEFORE_ALL_NAMES = "\t";
 
     private final Connections connections;
-    private final BackendThreads threads = new BackendThreads("polylock-fence", LockClock.system());
+    private final BackendThreads threads;
+    private final FenceName name;
+    private final AtomicBoolean hasCheckedTimeout = new AtomicBoolean();
     private final ExpiringFlag isPausing = new ExpiringFlag();
 
     /** Lends a connection of the application to a task. */
@@ -40,42 +42,68 @@ public final class FenceMaintenance {
         void run(Connection connection) throws SQLException;
     }
 
-    public FenceMaintenance(Connections connections) {
+    public FenceMaintenance(Connections connections, FenceName name, BackendThreads threads) {
+        this.name = name;
+        this.threads = threads;
         this.connections = connections;
     }
 
     /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. */
     public void createTable() {
         try {
-            connections.use(connection -> withAutoCommit(connection, FenceMaintenance::createTable));
+            connections.use(connection -> withAutoCommit(connection, this::createTable));
         } catch (SQLException e) {
-            throw new LockBackendException(Outcome.UNKNOWN, "the creation of polylock_fence got no connection", e);
+            throw new LockBackendException(Outcome.UNKNOWN, "the creation of " + name + " got no connection", e);
         }
     }
 
-    private static void createTable(Connection connection) throws SQLException {
-        FenceTable table = FenceTable.of(connection);
+    private void createTable(Connection connection) throws SQLException {
+        FenceTable table = FenceTable.of(connection, name);
         try {
             if (!exists(connection)) {
-                timed(connection).update(table.schemaFile().statement(), List.of());
+                timed(connection).update(table.schemaFile().statement(table.quoted()), List.of());
             }
         } catch (SQLException e) {
-            if (!exists(connection)) { // Another process may have created it.
+            // Another process may have created it, and a read-only database needs none.
+            if (!exists(connection) && !table.isReadOnly(timed(connection))) {
                 throw new LockBackendException(
                         Outcome.REFUSED,
-                        "polylock_fence could not be created (SQLState " + e.getSQLState() + "); run io/polylock/jdbc/"
+                        name + " could not be created (SQLState " + e.getSQLState() + "); run io/polylock/jdbc/"
                                 + table.schemaFile().file() + " in a migration",
                         e);
             }
         }
     }
 
-    private static boolean exists(Connection connection) {
+    private boolean exists(Connection connection) {
         try {
-            timed(connection).update("SELECT 1 FROM polylock_fence WHERE 1 = 0", List.of());
+            timed(connection)
+                    .update("SELECT 1 FROM " + FenceTable.of(connection, name).quoted() + " WHERE 1 = 0", List.of());
             return true;
         } catch (SQLException e) {
             return false;
+        }
+    }
+
+    /** Warns in the background if the transaction of a vanished client would keep its rows for hours. */
+    public void checkTimeout() {
+        threads.tryCleanUp(
+                "check",
+                () -> BestEffort.run(
+                        "the timeouts of the database were not read",
+                        () -> connections.use(connection -> withAutoCommit(connection, this::checkTimeout))));
+    }
+
+    private void checkTimeout(Connection connection) throws SQLException {
+        FenceTable table = FenceTable.of(connection, name);
+        if (!hasCheckedTimeout.getAndSet(true) && !table.isReadOnly(timed(connection))) {
+            table.missingTimeout(timed(connection))
+                    .ifPresent(
+                            setting -> SafeLog.log(
+                                    Level.WARNING,
+                                    "if a machine vanishes during a locked transaction, its rows in " + name
+                                            + " stay locked for hours; set " + setting
+                                            + " in the database to more than the longest pause of a healthy transaction, and at most an hour"));
         }
     }
 
@@ -91,7 +119,7 @@ public final class FenceMaintenance {
     private void cleanUp(Connection inUse) {
         Deque<String> next = new ArrayDeque<>(List.of(BEFORE_ALL_NAMES));
         // It fails at the shutdown, for example.
-        BestEffort.run("the cleanup of polylock_fence got no connection", () -> {
+        BestEffort.run("the cleanup of " + name + " got no connection", () -> {
             while (!next.isEmpty()) {
                 String after = next.pop();
                 connections.use(connection -> {
@@ -106,8 +134,9 @@ public final class FenceMaintenance {
     }
 
     /** Returns the name after which the next batch begins. */
-    private static Optional<String> deleteBatch(Connection connection, String after) throws SQLException {
-        FenceTable table = FenceTable.of(connection);
+    private Optional<String> deleteBatch(Connection connection, String after) throws SQLException {
+        checkTimeout(connection);
+        FenceTable table = FenceTable.of(connection, name);
         List<String> idle = List.of();
         try {
             idle = table.idleAfter(timed(connection), after);
@@ -117,7 +146,7 @@ public final class FenceMaintenance {
         } catch (SQLException e) {
             // With REPEATABLE READ as the default of the pool, a concurrent claim makes one batch fail.
             if (table.failureOf(e) != FenceTable.Failure.STALE_SNAPSHOT) {
-                SafeLog.logFailure(Level.WARNING, "the cleanup of polylock_fence failed, and is repeated later", e);
+                SafeLog.logFailure(Level.WARNING, "the cleanup of " + name + " failed, and is repeated later", e);
                 return Optional.empty();
             }
         }

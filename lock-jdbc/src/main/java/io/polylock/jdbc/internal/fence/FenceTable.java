@@ -8,8 +8,9 @@ import io.polylock.jdbc.internal.table.SchemaFile;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 
-/** The table {@code polylock_fence} in one database product. Statements lock the rows in the order of their lists. Immutable. */
+/** The table of the fence in one database product. Statements lock the rows in the order of their lists. Immutable. */
 public interface FenceTable {
 
     /** The most rows of one statement. MariaDB turns a list of 1,000 values into a subquery, which may lock other rows. */
@@ -19,11 +20,16 @@ public interface FenceTable {
      * What a lease writes into the row of its lock.
      *
      * @param keepSeconds the time for which the cleanup leaves the row
+     * @param position that of the last claim of the same lease, or an empty text
      */
-    record Row(String name, long token, long keepSeconds) {}
+    record Row(String name, long token, long keepSeconds, String position) {}
 
-    /** A row after a claim. */
-    record Stored(String name, long token, Holder holder) {}
+    /**
+     * A row after a claim.
+     *
+     * @param position the place of this version in the table, or an empty text
+     */
+    record Stored(String name, long token, Holder holder, String position) {}
 
     /**
      * The transaction that has locked a row.
@@ -42,19 +48,29 @@ public interface FenceTable {
     }
 
     /** Throws {@link LockBackendException} if the database is another product. */
-    static FenceTable of(Connection connection) throws SQLException {
+    static FenceTable of(Connection connection, FenceName name) throws SQLException {
         Product product = Product.of(connection)
                 .orElseThrow(() -> new LockBackendException(
                         Outcome.REFUSED,
                         "the fence needs PostgreSQL, MySQL or MariaDB, but the database is another product;"
                                 + " compare the fencing token in each write instead"));
-        return product == Product.POSTGRESQL ? new PostgresFenceTable() : new MySqlFenceTable();
+        return product == Product.POSTGRESQL ? new PostgresFenceTable(name) : new MySqlFenceTable(name);
     }
 
     /** Locks the rows and raises their tokens. Creates missing rows. */
     List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException;
 
-    /** Locks the rows and compares them with the snapshot of the transaction, unless {@link #claim} fails by itself on a stale one. */
+    /** Returns false if the transaction has no snapshot, or if {@link #claim} fails by itself on a stale one. */
+    default boolean needsComparison(FenceConnection connection) throws SQLException {
+        return false;
+    }
+
+    /** Locks the rows for a comparison. Creates missing rows. Takes no snapshot. */
+    default List<Stored> lock(FenceConnection connection, List<Row> rows) throws SQLException {
+        return claim(connection, rows);
+    }
+
+    /** Locks the rows and compares them with the snapshot of the transaction. Takes that snapshot if there is none. */
     default boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
         return false;
     }
@@ -71,4 +87,19 @@ public interface FenceTable {
     Failure failureOf(SQLException failure);
 
     SchemaFile schemaFile();
+
+    /** The name for a statement. */
+    String quoted();
+
+    /** Says where a statement looks for the table. Sends no request. */
+    String place(Connection connection) throws SQLException;
+
+    /** Returns true if the server, the session or the user can only read. */
+    boolean isReadOnly(FenceConnection connection) throws SQLException;
+
+    /** Returns the setting that would end the transaction of a vanished client within an hour, if none does. */
+    Optional<String> missingTimeout(FenceConnection connection) throws SQLException;
+
+    /** Ends the transaction of a connection that another thread uses. */
+    void abort(Connection connection);
 }

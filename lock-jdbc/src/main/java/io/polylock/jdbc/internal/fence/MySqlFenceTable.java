@@ -4,43 +4,58 @@ package io.polylock.jdbc.internal.fence;
 import static io.polylock.jdbc.internal.fence.FenceConnection.repeated;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.polylock.jdbc.internal.driver.LentConnection;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.mysql.MySqlSession;
 import io.polylock.jdbc.internal.table.SchemaFile;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * The fence on MySQL and MariaDB, which update the current row whatever the snapshot shows. Statements name the index, because a scan of a
  * small table would wait for the rows of other locks.
  */
-final class MySqlFenceTable implements FenceTable {
+record MySqlFenceTable(FenceName name) implements FenceTable {
 
     private static final String INSERT =
-            "INSERT INTO polylock_fence (name, token, keep_until) VALUES %s ON DUPLICATE KEY UPDATE %s";
+            "INSERT INTO $TABLE (name, token, keep_until) VALUES %s ON DUPLICATE KEY UPDATE %s";
     private static final String RAISE =
             "token = GREATEST(token, VALUES(token)), keep_until = GREATEST(keep_until, VALUES(keep_until)), claims = claims + 1";
 
+    /** Changes nothing, because a transaction sees its own changes in place of its snapshot. */
+    private static final String KEEP = "token = token";
+
+    /** A role, or a privilege of any other name, may allow writes. */
+    private static final Pattern GRANT_TO_READ =
+            Pattern.compile("GRANT ((USAGE|SELECT|SHOW VIEW|PROCESS)(, )?)+ ON .*");
+
+    private static final String TIMEOUTS =
+            "SHOW VARIABLES WHERE Variable_name IN ('wait_timeout', 'idle_transaction_timeout', 'idle_write_transaction_timeout')";
+
     private static final String READ_SNAPSHOT =
-            "SELECT name, token, %s FROM polylock_fence FORCE INDEX (PRIMARY) WHERE name IN (%s)";
+            "SELECT name, token, %s FROM $TABLE FORCE INDEX (PRIMARY) WHERE name IN (%s)";
     private static final String READ_CURRENT = READ_SNAPSHOT + " FOR UPDATE";
 
     private static final String IDLE =
-            "SELECT name FROM polylock_fence WHERE name > ? AND keep_until < UNIX_TIMESTAMP() ORDER BY name LIMIT "
-                    + BATCH;
+            "SELECT name FROM $TABLE WHERE name > ? AND keep_until < UNIX_TIMESTAMP() ORDER BY name LIMIT " + BATCH;
 
     /** The limit makes the server run the inner query by itself. */
     private static final String DELETE =
             """
             DELETE fence FROM (
-                SELECT name FROM polylock_fence FORCE INDEX (PRIMARY)
+                SELECT name FROM $TABLE FORCE INDEX (PRIMARY)
                 WHERE name IN (%s) AND keep_until < UNIX_TIMESTAMP() LIMIT %s FOR UPDATE SKIP LOCKED
-            ) AS idle STRAIGHT_JOIN polylock_fence AS fence FORCE INDEX (PRIMARY) ON fence.name = idle.name""";
+            ) AS idle STRAIGHT_JOIN $TABLE AS fence FORCE INDEX (PRIMARY) ON fence.name = idle.name""";
 
     /** The end of a UUID is the hardware address of the server, or a number that is drawn at its start. */
-    private static final String LOCATION = "CONCAT_WS(' ', @@hostname, @@port, RIGHT(UUID(), 12), HEX(DATABASE()))";
+    private static final String LOCATION = "CONCAT_WS(' ', @@hostname, @@port, RIGHT(UUID(), 12), HEX($DATABASE))";
 
     private static final String IS_OPEN =
             "SELECT " + LOCATION + " FROM information_schema.PROCESSLIST WHERE ID = ? AND COMMAND <> 'Killed'";
@@ -48,37 +63,51 @@ final class MySqlFenceTable implements FenceTable {
     @Override
     public List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException {
         insertOrUpdate(connection, rows, RAISE);
-        return connection.query(
-                READ_CURRENT.formatted(LOCATION + ", CONNECTION_ID()", repeated("?", rows)),
-                bytes(rows.stream().map(Row::name)),
-                row -> new Stored(nameOf(row), row.getLong(2), new Holder(row.getString(3), row.getLong(4))));
+        return current(connection, rows);
     }
 
-    /** Locks the rows without changing them, because a transaction sees its own changes in place of its snapshot. */
+    @Override
+    public boolean needsComparison(FenceConnection connection) throws SQLException {
+        return MySqlSession.mayHaveUsedTables(connection.jdbc());
+    }
+
+    @Override
+    public List<Stored> lock(FenceConnection connection, List<Row> rows) throws SQLException {
+        insertOrUpdate(connection, rows, KEEP);
+        return current(connection, rows);
+    }
+
+    private List<Stored> current(FenceConnection connection, List<Row> rows) throws SQLException {
+        return connection.query(
+                named(READ_CURRENT.formatted(LOCATION + ", CONNECTION_ID()", repeated("?", rows))),
+                bytes(rows.stream().map(Row::name)),
+                row -> new Stored(nameOf(row), row.getLong(2), new Holder(row.getString(3), row.getLong(4)), ""));
+    }
+
     @Override
     public boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
-        insertOrUpdate(connection, rows, "token = token");
+        insertOrUpdate(connection, rows, KEEP);
         return !versions(connection, rows, READ_SNAPSHOT).equals(versions(connection, rows, READ_CURRENT));
     }
 
     @Override
     public boolean isOpen(FenceConnection connection, Holder holder) throws SQLException {
         return connection
-                .query(IS_OPEN, List.of(holder.id()), row -> row.getString(1))
+                .query(named(IS_OPEN), List.of(holder.id()), row -> row.getString(1))
                 .contains(holder.location());
     }
 
-    private static void insertOrUpdate(FenceConnection connection, List<Row> rows, String update) throws SQLException {
+    private void insertOrUpdate(FenceConnection connection, List<Row> rows, String update) throws SQLException {
         connection.update(
-                INSERT.formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", rows), update),
+                named(INSERT).formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", rows), update),
                 rows.stream()
                         .flatMap(row -> Stream.of(row.name().getBytes(UTF_8), row.token(), row.keepSeconds()))
                         .toList());
     }
 
-    private static Set<List<?>> versions(FenceConnection connection, List<Row> rows, String query) throws SQLException {
+    private Set<List<?>> versions(FenceConnection connection, List<Row> rows, String query) throws SQLException {
         return Set.copyOf(connection.query(
-                query.formatted("claims", repeated("?", rows)),
+                named(query).formatted("claims", repeated("?", rows)),
                 bytes(rows.stream().map(Row::name)),
                 row -> List.of(nameOf(row), row.getLong(2), row.getLong(3))));
     }
@@ -88,13 +117,13 @@ final class MySqlFenceTable implements FenceTable {
     }
 
     @Override
-    public List<String> idleAfter(FenceConnection connection, String name) throws SQLException {
-        return connection.query(IDLE, bytes(Stream.of(name)), MySqlFenceTable::nameOf);
+    public List<String> idleAfter(FenceConnection connection, String after) throws SQLException {
+        return connection.query(named(IDLE), bytes(Stream.of(after)), MySqlFenceTable::nameOf);
     }
 
     @Override
     public void deleteIdle(FenceConnection connection, List<String> names) throws SQLException {
-        connection.update(DELETE.formatted(repeated("?", names), BATCH), bytes(names.stream()));
+        connection.update(named(DELETE).formatted(repeated("?", names), BATCH), bytes(names.stream()));
     }
 
     private static List<byte[]> bytes(Stream<String> names) {
@@ -106,7 +135,7 @@ final class MySqlFenceTable implements FenceTable {
         return switch (failure.getErrorCode()) {
             case 1020 -> Failure.STALE_SNAPSHOT; // innodb_snapshot_isolation of MariaDB
             case 1205, 1213, 1317, 1969 -> Failure.BUSY_ROW; // lock timeout, deadlock, cancelled, statement timeout
-            case 1146 -> Failure.MISSING_TABLE;
+            case 1049, 1146 -> Failure.MISSING_TABLE;
             default -> failure instanceof SQLTimeoutException ? Failure.BUSY_ROW : Failure.OTHER;
         };
     }
@@ -114,5 +143,47 @@ final class MySqlFenceTable implements FenceTable {
     @Override
     public SchemaFile schemaFile() {
         return new SchemaFile("polylock-fence-mysql.sql", "polylock_fence");
+    }
+
+    @Override
+    public String quoted() {
+        return name.quoted('`');
+    }
+
+    @Override
+    public String place(Connection connection) throws SQLException {
+        return "in the database " + name.schema().orElse(String.valueOf(connection.getCatalog()));
+    }
+
+    @Override
+    public boolean isReadOnly(FenceConnection connection) throws SQLException {
+        List<String> grants = PlainSql.queryIfOffered(connection.jdbc(), "SHOW GRANTS", row -> row.getString(1));
+        return connection.jdbc().isReadOnly()
+                || (!grants.isEmpty() && grants.stream().allMatch(GRANT_TO_READ.asMatchPredicate()))
+                || PlainSql.queryIfOffered(
+                                connection.jdbc(),
+                                "SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only')",
+                                row -> row.getString(2))
+                        .contains("ON");
+    }
+
+    @Override
+    public Optional<String> missingTimeout(FenceConnection connection) throws SQLException {
+        List<Long> timeouts = connection.query(TIMEOUTS, List.of(), row -> row.getLong(2));
+        return timeouts.stream().anyMatch(seconds -> seconds > 0 && seconds <= 3_600)
+                ? Optional.empty()
+                : Optional.of(timeouts.size() > 1 ? "idle_transaction_timeout" : "wait_timeout");
+    }
+
+    @Override
+    public void abort(Connection connection) {
+        LentConnection.abort(connection);
+    }
+
+    private String named(String sql) {
+        return sql.replace("$TABLE", quoted())
+                .replace(
+                        "$DATABASE",
+                        name.schema().map(schema -> "'" + schema + "'").orElse("DATABASE()"));
     }
 }

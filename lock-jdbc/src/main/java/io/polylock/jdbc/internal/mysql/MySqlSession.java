@@ -16,7 +16,7 @@ import java.util.Optional;
  * <p>Whether a transaction is open is read from the flags of the driver. After a validation or an error the server may have to be asked,
  * which costs one round trip. If a wrapper hides the driver, each request costs two.
  */
-final class MySqlSession {
+public final class MySqlSession {
 
     /** The longest wait of the own pool's sessions for a row or a table, and the least that the server permits. */
     static final Duration LOCK_WAIT = Duration.ofSeconds(1);
@@ -41,6 +41,18 @@ final class MySqlSession {
             flags = TimedConnection.probe(connection, () -> askServer(connection));
         }
         return (flags & IN_TRANSACTION) == 0 && ((flags & AUTOCOMMIT) != 0 || !connection.getAutoCommit());
+    }
+
+    /** Returns false if the transaction of a connection without autocommit has neither read nor written yet. */
+    public static boolean mayHaveUsedTables(Connection connection) throws SQLException {
+        if (!showsTransaction(connection)) {
+            PlainSql.execute(connection, "SELECT 1"); // Connector/J forgets the flags at a ping
+        }
+        return showsTransaction(connection);
+    }
+
+    private static boolean showsTransaction(Connection connection) {
+        return (flags(connection).orElse(IN_TRANSACTION) & IN_TRANSACTION) != 0;
     }
 
     /** Sets {@link #LOCK_WAIT}. Only for the backend's own pool. */

@@ -21,7 +21,7 @@ public record SchemaFile(String file, String table) {
     }
 
     /** The statement of the file. */
-    public String statement() {
+    private String statement() {
         try (InputStream content = SchemaFile.class.getResourceAsStream("/io/polylock/jdbc/" + file)) {
             return new String(Objects.requireNonNull(content, file).readAllBytes(), UTF_8);
         } catch (IOException e) {

@@ -11,11 +11,13 @@ import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.call.SharedCaches;
 import io.polylock.spring.internal.call.StaleData;
 import io.polylock.spring.internal.call.Transactions;
+import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;
 import io.polylock.spring.internal.method.LockedMethods;
 import io.polylock.spring.internal.reactive.EventLoopCall;
 import io.polylock.spring.internal.reactive.ReactiveCall;
 import io.polylock.spring.internal.store.LockManagerOpener;
+import java.util.SortedMap;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +57,17 @@ public final class LockedInterceptor implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LockedMethod method = methods.of(invocation);
+        return run(invocation, method, method.locksFor(invocation));
+    }
+
+    /** Proceeds with an invocation under these locks. */
+    public @Nullable Object run(MethodInvocation invocation, LockedMethod method, SortedMap<String, LockSettings> locks)
+            throws Throwable {
         ProxyMethodInvocation onProxy = (ProxyMethodInvocation) invocation;
         LockedCall call = new LockedCall(
                 invocation,
                 method,
-                method.locksFor(invocation),
+                locks,
                 Attempts.of(method, onProxy, () -> Retries.areOutsideOfLock(onProxy)),
                 manager.obtain(),
                 observationRegistry.obtain(),

@@ -130,6 +130,9 @@ public record BlockingCall(LockedCall call, Transactions transactions) {
 
     private @Nullable Object runOnCurrentData(List<HeldLocks> all, HeldLocks acquired, LockWait wait) throws Throwable {
         return attempt(() -> {
+            if (!transactions.isReadOnly(call)) {
+                call.fence().beforeRefresh(acquired, wait);
+            }
             transactions.refreshData(call);
             acquired.requireHeld();
             return runBehindFence(all, wait);
@@ -140,6 +143,11 @@ public record BlockingCall(LockedCall call, Transactions transactions) {
         ThreadContext.Scope fenced = call.fence().enter(call, locks, wait);
         try (fenced) {
             return ThreadLeases.current().run(call, locks);
+        } catch (RuntimeException failure) {
+            throw locks.stream()
+                    .flatMap(several -> several.lossBehind(failure).stream())
+                    .findFirst()
+                    .orElse(failure);
         }
     }
 

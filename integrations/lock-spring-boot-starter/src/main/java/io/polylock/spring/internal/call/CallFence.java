@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.call;
 
+import io.polylock.LockListener;
 import io.polylock.spring.internal.support.ThreadContext;
 import java.sql.Connection;
 import java.util.List;
@@ -16,6 +17,17 @@ public interface CallFence extends AopInfrastructureBean {
 
     /** Follows the transactions of a transaction manager. */
     default void watch(Object manager) {}
+
+    /** Adds the listener that finds the locks which are also acquired without the fence. */
+    default List<LockListener> addListenerTo(List<LockListener> listeners) {
+        return listeners;
+    }
+
+    /** The call is about to acquire this lock. */
+    default void beforeAcquire(LockedCall call, String lockName) {}
+
+    /** Ends the time in which earlier holders can commit, before the entities of open-in-view are compared with their rows. */
+    default void beforeRefresh(HeldLocks acquired, LockWait wait) {}
 
     /** Lets the transactions of this thread claim the rows of the locks, until the scope is closed. */
     default ThreadContext.Scope enter(LockedCall call, List<HeldLocks> locks, LockWait wait) {

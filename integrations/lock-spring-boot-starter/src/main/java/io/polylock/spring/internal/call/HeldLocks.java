@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,15 @@ import java.util.stream.Stream;
 
 /** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
 public final class HeldLocks {
+
+    /** What has become of the transactions that have claimed the locks in the fence. */
+    public enum Claimed {
+        NOTHING,
+        /** They have stored the work, so a later loss does not fail the call. A retry would do the work twice. */
+        COMMITTED,
+        /** One has failed after a loss, which aborts its connection. */
+        ABORTED
+    }
 
     private record Work(CompletableFuture<?> end, Collection<String> names) {}
 
@@ -38,7 +48,7 @@ public final class HeldLocks {
     private final Runnable release;
     private final Map<String, LossCause> losses = new ConcurrentHashMap<>();
     private final List<Work> work = new CopyOnWriteArrayList<>();
-    private volatile boolean refreshedEntities;
+    private volatile Claimed claimed = Claimed.NOTHING;
     private volatile boolean keptByUncheckedTransaction;
 
     /** @param release releases the leases, and throws if one of them was lost */
@@ -114,13 +124,29 @@ public final class HeldLocks {
         return keptByUncheckedTransaction;
     }
 
-    /** The entities of open-in-view were compared with their rows while a transaction had claimed these locks. */
-    public void markEntitiesRefreshed() {
-        refreshedEntities = true;
+    /** A commit counts only if the fence covers all locks, and no asynchronous work follows. */
+    public void setClaimed(Claimed result) {
+        boolean isCovered = isWorkDone() && fencedLeases().count() == leases.size();
+        claimed = result == Claimed.COMMITTED && !isCovered ? Claimed.NOTHING : result;
     }
 
-    public boolean hasRefreshedEntities() {
-        return refreshedEntities;
+    /** Returns the loss that has caused the failure of an aborted connection. */
+    Optional<RuntimeException> lossBehind(RuntimeException failure) {
+        try {
+            if (claimed == Claimed.ABORTED && !(failure instanceof LeaseLostException)) {
+                requireHeld();
+            }
+            return Optional.empty();
+        } catch (LeaseLostException lost) {
+            lost.addSuppressed(failure);
+            return Optional.of(lost);
+        }
+    }
+
+    /** Returns the leases that the call which has acquired them lets the fence claim. */
+    public Stream<Lease> fencedLeases() {
+        return leases.values().stream()
+                .filter(lease -> settingsOf(lease.lockName()).isFenced());
     }
 
     public Attempts attempts() {
@@ -222,8 +248,10 @@ public final class HeldLocks {
         try {
             release.run();
         } catch (LeaseLostException lost) {
-            attempts.failed(lost);
-            throw lost;
+            if (claimed != Claimed.COMMITTED) {
+                attempts.failed(lost);
+                throw lost;
+            }
         }
     }
 

@@ -38,13 +38,21 @@ public record LockedCall(
     }
 
     DistributedLock configure(DistributedLock lock) {
+        fence.beforeAcquire(this, lock.name());
         return settingsOf(lock.name()).applyTo(lock);
     }
 
     /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */
     public void reportStaleData(String cause, String remedy) {
-        staleData.report(
-                method, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
+        staleData.report(method, stale(cause, remedy));
+    }
+
+    public void warnOfStaleData(String cause, String remedy) {
+        staleData.warn(method, stale(cause, remedy));
+    }
+
+    private static String stale(String cause, String remedy) {
+        return "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy;
     }
 
     /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */

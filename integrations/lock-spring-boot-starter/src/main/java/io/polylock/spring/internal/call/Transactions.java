@@ -33,6 +33,11 @@ public interface Transactions {
         return false;
     }
 
+    /** Returns true if the method declares a read-only transaction. */
+    default boolean isReadOnly(LockedCall call) {
+        return false;
+    }
+
     /** Reports data of the thread that cannot be made current, before the call waits for a lock. */
     default void checkData(LockedCall call) {}
 

@@ -2,12 +2,11 @@
 package io.polylock.spring.internal.fence;
 
 import io.polylock.Lease;
+import io.polylock.spring.internal.call.CallLeases;
 import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockWait;
 import io.polylock.spring.internal.call.LockedCall;
-import io.polylock.spring.internal.hibernate.HibernateSession;
 import io.polylock.spring.internal.support.ThreadContext;
-import io.polylock.spring.internal.transaction.EntityManagers;
 import io.polylock.spring.internal.transaction.OpenTransaction;
 import io.polylock.spring.internal.transaction.SpringTransactions;
 import java.time.Duration;
@@ -15,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -27,7 +27,7 @@ final class FencedCall {
     private static final ThreadLocal<Deque<FencedCall>> OF_THREAD = ThreadLocal.withInitial(ArrayDeque::new);
 
     private static final String REMEDY =
-            "if it changes an SQL database, put @Transactional on it, with a JDBC or JPA transaction manager that is a bean";
+            "if it changes an SQL database, put @Transactional on it, with a JDBC or JPA transaction manager that is a bean; otherwise set fenced = false";
 
     private final LockedCall call;
     private final List<HeldLocks> locks;
@@ -36,6 +36,7 @@ final class FencedCall {
     private boolean ranOutsideTransaction;
     private boolean hasReadWithoutRows;
     private boolean hasClaimed;
+    private HeldLocks.Claimed claimed = HeldLocks.Claimed.NOTHING;
 
     private FencedCall(LockedCall call, List<HeldLocks> locks, LockWait wait) {
         this.call = call;
@@ -51,15 +52,19 @@ final class FencedCall {
 
     /** Returns the exclusive leases of the running calls, and of earlier calls whose transaction is running its callbacks. */
     static List<Lease> leasesOfThread() {
-        Stream<HeldLocks> ofCalls = OF_THREAD.get().stream().flatMap(each -> each.locks.stream());
-        return exclusiveLeases(Stream.concat(ofCalls, OpenTransaction.locksOfCallbacks()));
+        return Stream.concat(
+                        OF_THREAD.get().stream().flatMap(FencedCall::leases),
+                        OpenTransaction.locksOfCallbacks().flatMap(HeldLocks::fencedLeases))
+                .distinct()
+                .toList();
     }
 
-    private static List<Lease> exclusiveLeases(Stream<HeldLocks> locks) {
-        return locks.distinct()
-                .flatMap(several -> several.leases().stream())
-                .filter(Lease::isExclusive)
+    private Stream<Lease> leases() {
+        List<String> names = call.locks().entrySet().stream()
+                .filter(lock -> lock.getValue().isFenced())
+                .map(Map.Entry::getKey)
                 .toList();
+        return CallLeases.of(locks, names).all().stream();
     }
 
     private static Optional<FencedCall> innermost() {
@@ -109,7 +114,7 @@ final class FencedCall {
     private void join(List<FencedTransaction> transactions) {
         for (FencedTransaction transaction : transactions) {
             if (!joined.contains(transaction)) {
-                transaction.join(call, exclusiveLeases(locks.stream()));
+                transaction.join(call, leases().toList());
                 joined.add(transaction);
             }
         }
@@ -130,22 +135,16 @@ final class FencedCall {
         }
     }
 
-    /** The last holder may have committed while the claim waited, after the starter had compared the entities of open-in-view. */
-    static void afterClaim(OpenTransaction transaction) {
-        if (SpringTransactions.HAS_JPA) {
-            innermost().ifPresent(fenced -> EntityManagers.sessionAmong(transaction.ownResources())
-                    .ifPresent(fenced::refreshOnce));
-        }
-    }
-
-    private void refreshOnce(HibernateSession session) {
-        if (!locks.stream().allMatch(HeldLocks::hasRefreshedEntities)) {
-            locks.forEach(HeldLocks::markEntitiesRefreshed);
-            session.refreshInTransaction(call);
-        }
+    /** Tells the running calls what has become of a transaction that began under their locks. */
+    static void transactionEnded(HeldLocks.Claimed result) {
+        OF_THREAD.get().forEach(fenced -> fenced.claimed = result);
     }
 
     private void end() {
+        // A method outside a transaction may have gone on, or stopped early, after a loss that it could see.
+        boolean isCutShort =
+                claimed == HeldLocks.Claimed.COMMITTED && ranOutsideTransaction && !leases().allMatch(Lease::isHeld);
+        locks.forEach(several -> several.setClaimed(isCutShort ? HeldLocks.Claimed.NOTHING : claimed));
         if (ranOutsideTransaction && hasClaimed) {
             call.staleData().inform(call.method(), "is fenced only within each transaction that it begins: " + REMEDY);
         } else if (ranOutsideTransaction) {

@@ -11,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -24,11 +25,14 @@ final class FencedDatabase {
     private final DataSource dataSource;
     private final Fence fence;
     private final BeanFactory beans;
+    private final boolean isLazy;
     private volatile boolean isPrepared;
+    private volatile boolean isWritable;
 
-    FencedDatabase(DataSource dataSource, BeanFactory beans) {
+    FencedDatabase(DataSource dataSource, String table, BeanFactory beans) {
         this.dataSource = dataSource;
-        this.fence = Fence.of(dataSource);
+        this.fence = Fence.of(dataSource).withTable(table);
+        this.isLazy = LazyConnections.watch(dataSource, () -> FencedTransaction.beforeStatement(this));
         this.beans = beans;
     }
 
@@ -40,26 +44,58 @@ final class FencedDatabase {
         return fence;
     }
 
-    /** Changes the rows in a transaction of its own, so that the fence refuses the snapshots from before. */
-    void claimAndCommit(List<Lease> leases) {
-        if (leases.isEmpty()) {
-            return;
+    /** Whether a transaction selects its database only at its first statement. */
+    boolean isLazy() {
+        return isLazy;
+    }
+
+    /** Asks the database until it has once been writable. */
+    boolean isReadOnly(Connection connection) throws SQLException {
+        if (!isWritable && !Fence.isReadOnly(connection)) {
+            isWritable = true;
         }
-        try (Connection connection = dataSource.getConnection()) {
-            boolean autoCommit = connection.getAutoCommit();
-            connection.setAutoCommit(false);
-            try {
-                fence.claimFirst(connection, Duration.ZERO, leases);
-                connection.commit();
-            } finally {
-                connection.rollback();
-                connection.setAutoCommit(autoCommit);
+        return !isWritable;
+    }
+
+    /** Lets no earlier holder commit any more. The transaction of the method reports a failure of the database. */
+    void excludeEarlierHolders(Connection idle, Duration wait, List<Lease> leases) {
+        try {
+            if (Fence.supports(idle) && !isReadOnly(idle)) {
+                claimAndCommit(idle, wait, leases);
+            }
+        } catch (SQLException | LockBackendException e) {
+            LOG.debug("The fence was not claimed before the entities of open-in-view were compared", e);
+        }
+    }
+
+    /** Changes the rows after a rollback, so that the fence refuses the snapshots that lack the commit of an inner transaction. */
+    void claimAgain(Optional<Connection> idle, List<Lease> leases) {
+        try {
+            if (idle.isPresent()) {
+                claimAndCommit(idle.get(), Duration.ZERO, leases);
+            } else {
+                try (Connection replacement = dataSource.getConnection()) {
+                    claimAndCommit(replacement, Duration.ZERO, leases);
+                }
             }
         } catch (SQLException | RuntimeException e) {
             LOG.warn(
                     "The fence may have no record of a REQUIRES_NEW transaction, so a stale snapshot can pass once: acquire the lock '"
                             + leases.get(0).lockName() + "' before a transaction begins",
                     e);
+        }
+    }
+
+    private void claimAndCommit(Connection connection, Duration wait, List<Lease> leases) throws SQLException {
+        boolean autoCommit = connection.getAutoCommit();
+        connection.setAutoCommit(true); // ends a snapshot
+        connection.setAutoCommit(false);
+        try {
+            fence.claimFirst(connection, wait, leases);
+            connection.commit();
+        } finally {
+            connection.rollback();
+            connection.setAutoCommit(autoCommit);
         }
     }
 

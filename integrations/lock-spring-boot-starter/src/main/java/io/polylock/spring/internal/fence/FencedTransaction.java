@@ -2,25 +2,26 @@
 package io.polylock.spring.internal.fence;
 
 import io.polylock.Lease;
-import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
+import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.hibernate.HibernateSession;
+import io.polylock.spring.internal.support.OpenInView;
+import io.polylock.spring.internal.transaction.EntityManagers;
 import io.polylock.spring.internal.transaction.OpenTransaction;
 import io.polylock.spring.internal.transaction.Snapshots;
 import io.polylock.spring.internal.transaction.SpringTransactions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -41,10 +42,14 @@ final class FencedTransaction implements OpenTransaction.Claims {
     /** No rollback to a savepoint can undo the claims of these leases. Each call repeats the other ones. */
     private final Set<Lease> claimedAtBegin = new HashSet<>();
 
-    private final Map<String, List<Claim>> claimsByName = new HashMap<>();
-    private final Map<Claim, Lease> borrowed = new HashMap<>();
-    private final Map<String, Lease> lent = new HashMap<>();
-    private boolean hasLentLaterClaim;
+    private final ClaimedRows rows = new ClaimedRows();
+
+    /** The claims that wait for the first statement on a lazy data source. */
+    private final Queue<Runnable> postponed = new ArrayDeque<>();
+
+    private boolean isConnected;
+    private boolean hasLookedForReads;
+    private boolean isCompleted;
     private Optional<RuntimeException> refusal = Optional.empty();
 
     /** Empty before the begin, after the commit or rollback, and if the dialect of JPA does not show its connection. */
@@ -54,6 +59,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
     FencedTransaction(FencedDatabase database, OpenTransaction open) {
         this.database = database;
         this.open = open;
+        this.isConnected = !database.isLazy();
     }
 
     static Optional<FencedTransaction> of(OpenTransaction open) {
@@ -74,7 +80,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
     private static List<FencedTransaction> withConnection(List<OpenTransaction> transactions) {
         return transactions.stream()
                 .flatMap(each -> of(each).stream())
-                .filter(each -> each.holder.isPresent())
+                .filter(each -> each.holder.isPresent() && !each.isCompleted)
                 .toList();
     }
 
@@ -87,29 +93,29 @@ final class FencedTransaction implements OpenTransaction.Claims {
         }
         if (!isReadOnly()) {
             FencedCall.beforeClaim();
-            claim(leases, continuesSnapshot ? database.fence()::claim : database.fence()::claimFirst);
+            whenConnected(
+                    () -> claim(leases, continuesSnapshot ? database.fence()::claim : database.fence()::claimFirst));
             claimedAtBegin.addAll(leases);
-            if (canClaim()) {
-                FencedCall.afterClaim(open);
-            }
-        } else if (outer().stream().allMatch(each -> each.claimsByName.isEmpty())) {
+        } else if (outer().stream().allMatch(each -> each.rows.isEmpty())) {
             FencedCall.readWithoutRows();
         }
     }
 
-    /** Claims in a transaction that may have a snapshot. After a failure it cannot commit, even if the caller catches that. */
+    /** Claims in a transaction that may have a snapshot. Unless that is known, the comparison waits for the commit. */
     void join(LockedCall call, List<Lease> leases) {
         List<Lease> missing =
                 leases.stream().filter(lease -> !claimedAtBegin.contains(lease)).toList();
         if (missing.isEmpty() || isReadOnly()) {
             return;
         }
-        try {
-            claim(missing, database.fence()::claim);
-        } catch (RuntimeException e) {
-            refusal = Optional.of(e);
-            throw e;
-        }
+        whenConnected(() -> claim(missing, hasRead() ? database.fence()::claim : database.fence()::reserve));
+        rows.beforeEarlyComparison(() -> {
+            if (Snapshots.isKeptBy(connection())) {
+                call.warnOfStaleData(
+                        "the fence takes the snapshot of its caller's transaction when an inner transaction begins",
+                        "put all @Locked annotations on the method that begins the outer one, or set fenced = false");
+            }
+        });
         if (isLentByWritableCaller(missing) && Snapshots.isKeptBy(connection())) {
             call.reportStaleData(
                     "its caller has two transactions in one database, and the fence checks the snapshot of the outer one only",
@@ -121,47 +127,87 @@ final class FencedTransaction implements OpenTransaction.Claims {
     private boolean isLentByWritableCaller(List<Lease> leases) {
         return writable().stream()
                 .filter(each -> each != this)
-                .anyMatch(each -> leases.stream().map(Lease::lockName).anyMatch(each.lent::containsKey));
+                .anyMatch(each -> leases.stream().map(Lease::lockName).anyMatch(each.rows::hasLent));
     }
 
     private interface ClaimMethod {
         Claim make(Connection connection, Duration wait, List<Lease> leases);
     }
 
+    /** Looks only once, because the session may have many entities. Those of open-in-view may be older than the transaction. */
+    private boolean hasRead() {
+        boolean isFirst = !hasLookedForReads;
+        hasLookedForReads = true;
+        return isFirst
+                && SpringTransactions.HAS_JPA
+                && !OpenInView.isActive()
+                && EntityManagers.sessionAmong(open.ownResources())
+                        .filter(HibernateSession::hasRead)
+                        .isPresent();
+    }
+
+    static void beforeStatement(FencedDatabase database) {
+        for (FencedTransaction transaction : writable()) {
+            if (transaction.database == database && !transaction.isConnected) {
+                transaction.isConnected = true;
+                transaction.postponed.forEach(transaction::orRefuse);
+            }
+        }
+    }
+
+    private void whenConnected(Runnable claim) {
+        if (isConnected) {
+            orRefuse(claim);
+        } else {
+            postponed.add(claim);
+        }
+    }
+
+    /** After a failure the transaction cannot commit, even if the application catches that. */
+    private void orRefuse(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException e) {
+            refusal = Optional.of(e);
+            throw e;
+        }
+    }
+
     private void claim(List<Lease> leases, ClaimMethod method) {
-        if (!canClaim()) {
+        if (!ask(Fence::supports)) {
             FencedCall.warn(
                     "its database is not PostgreSQL, MySQL or MariaDB",
                     "compare the fencing token in each write there");
-            return;
+        } else if (canClaim()) {
+            List<Lease> own = new ArrayList<>(leases);
+            for (FencedTransaction lender : outer()) {
+                if (own.removeAll(rows.borrow(lender.rows, own, connection()))) {
+                    // A refusal after the commit of this transaction would make a retry repeat its work.
+                    lender.orRefuse(lender.rows::confirmEarly);
+                }
+            }
+            rows.add(method.make(connection(), FencedCall.remainingWait(), own), own, connection());
         }
-        List<Lease> own = new ArrayList<>(leases);
-        Map<Claim, Boolean> answers = new HashMap<>();
-        Predicate<Claim> covers = claim -> answers.computeIfAbsent(claim, first -> claim.covers(connection()));
-        outer().forEach(lender -> own.removeIf(lease -> tryToBorrow(lender, lease, covers)));
-        Claim claim = method.make(connection(), FencedCall.remainingWait(), own);
-        own.forEach(lease -> claimsByName
-                .computeIfAbsent(lease.lockName(), first -> new ArrayList<>())
-                .add(claim));
     }
 
-    private boolean tryToBorrow(FencedTransaction lender, Lease lease, Predicate<Claim> covers) {
-        Optional<Claim> found = lender.claimsByName.getOrDefault(lease.lockName(), List.of()).stream()
-                .filter(covers)
-                .findFirst();
-        found.ifPresent(claim -> {
-            borrowed.put(claim, lease);
-            lender.lent.put(lease.lockName(), lease);
-            lender.hasLentLaterClaim |= !lender.claimedAtBegin.contains(lease);
-        });
-        return found.isPresent();
+    boolean willClaim() {
+        return isConnected ? canClaim() : !isReadOnly();
     }
 
-    boolean canClaim() {
+    private boolean canClaim() {
+        return !isReadOnly() && ask(connection -> Fence.supports(connection) && !database.isReadOnly(connection));
+    }
+
+    private interface Question {
+        boolean ask(Connection connection) throws SQLException;
+    }
+
+    /** A failure counts as yes, so that the next step reports it. */
+    private boolean ask(Question question) {
         try {
-            return !isReadOnly() && Fence.supports(connection());
+            return question.ask(connection());
         } catch (SQLException e) {
-            return true; // The claim reports the failure.
+            return true;
         }
     }
 
@@ -170,30 +216,45 @@ final class FencedTransaction implements OpenTransaction.Claims {
         if (refusal.isPresent()) {
             throw refusal.get();
         }
-        borrowed.forEach((claim, lease) -> {
-            if (!claim.covers(connection())) {
-                // Spring would not roll back after a TransactionException.
-                throw new LockBackendException(
-                        Outcome.NOT_APPLIED,
-                        "the transaction is rolled back, because the database has ended that of its"
-                                + " caller, which held the row of lock '" + lease.lockName()
-                                + "' in polylock_fence; retry the call");
-            }
-        });
+        if (!rows.isEmpty()) {
+            rows.confirm();
+            rows.requireLenders(connection());
+            // A rollback to a savepoint may have undone a claim under which an inner transaction has committed.
+            database.fence()
+                    .claimFirst(
+                            connection(),
+                            Duration.ZERO,
+                            rows.lentLeases().stream()
+                                    .filter(lease -> !claimedAtBegin.contains(lease))
+                                    .toList());
+        }
     }
 
-    /** The rows are free now. Callbacks can still write on the connection, but the fence does not cover that. */
-    @Override
-    public void completed() {
-        holder = Optional.empty();
+    /** The commit or rollback begins. Callbacks can still write on the connection, but the fence does not cover that. */
+    void completed() {
+        isCompleted = true;
+        rows.closeWatches();
     }
 
-    /** Repeats the claims under which inner transactions have committed, if a rollback may have undone them. */
     @Override
     public void ended(int status) {
-        if (status != TransactionSynchronization.STATUS_COMMITTED || hasLentLaterClaim) {
-            database.claimAndCommit(lent.values().stream().filter(Lease::isHeld).toList());
+        completed();
+        if (holder.isEmpty() || rows.isEmpty()) {
+            return;
         }
+        if (status == TransactionSynchronization.STATUS_COMMITTED) {
+            FencedCall.transactionEnded(HeldLocks.Claimed.COMMITTED);
+        } else if (!rows.lentLeases().isEmpty()) {
+            database.claimAgain(
+                    status == TransactionSynchronization.STATUS_ROLLED_BACK && !ask(Connection::isClosed)
+                            ? Optional.of(connection())
+                            : Optional.empty(),
+                    rows.lentLeases());
+        } else if (rows.wasLostWhileWatched()
+                && (status == TransactionSynchronization.STATUS_UNKNOWN || ask(Connection::isClosed))) {
+            FencedCall.transactionEnded(HeldLocks.Claimed.ABORTED);
+        }
+        holder = Optional.empty();
     }
 
     static boolean lacksAutoCommit(Connection connection) {

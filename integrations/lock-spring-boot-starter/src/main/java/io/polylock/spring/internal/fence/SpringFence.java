@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.fence;
 
+import io.polylock.Lease;
+import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.spi.Fencing;
 import io.polylock.spring.internal.call.CallFence;
@@ -8,14 +10,19 @@ import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockWait;
 import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.method.LockSettings;
+import io.polylock.spring.internal.method.LockedMethods;
 import io.polylock.spring.internal.support.InvalidSetupException;
 import io.polylock.spring.internal.support.ThreadContext;
+import io.polylock.spring.internal.transaction.EntityManagers;
+import io.polylock.spring.internal.transaction.OpenTransaction;
+import io.polylock.spring.internal.transaction.SpringTransactions;
 import io.polylock.spring.internal.transaction.TransactionEventsRegistrar;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -28,7 +35,12 @@ public final class SpringFence implements CallFence, SmartInitializingSingleton 
     private final BeanFactory beans;
     private final Map<DataSource, FencedDatabase> databases = new ConcurrentHashMap<>();
 
-    public SpringFence(BeanFactory beans) {
+    private final String table;
+    private final UnfencedHolders unfenced;
+
+    public SpringFence(BeanFactory beans, String table) {
+        this.table = table;
+        this.unfenced = new UnfencedHolders(beans.getBean("polylockMethods", LockedMethods.class));
         this.beans = beans;
     }
 
@@ -40,7 +52,7 @@ public final class SpringFence implements CallFence, SmartInitializingSingleton 
                 && bean instanceof AbstractPlatformTransactionManager manager
                 && ReflectionUtils.invokeMethod(getter, bean) instanceof DataSource dataSource) {
             FencedDatabase database =
-                    databases.computeIfAbsent(dataSource, first -> new FencedDatabase(dataSource, beans));
+                    databases.computeIfAbsent(dataSource, first -> new FencedDatabase(dataSource, table, beans));
             TransactionEventsRegistrar.addLast(manager, new FenceEvents(manager, database));
         }
     }
@@ -54,7 +66,32 @@ public final class SpringFence implements CallFence, SmartInitializingSingleton 
                         "use a store with tokens, such as a quorum without tokens=unfenced, or remove polylock.fence");
             }
         });
-        databases.values().forEach(FencedDatabase::prepare);
+        for (FencedDatabase database : databases.values()) {
+            database.prepare();
+            database.fence().checkTimeouts();
+        }
+    }
+
+    @Override
+    public List<LockListener> addListenerTo(List<LockListener> listeners) {
+        return Stream.concat(listeners.stream(), Stream.of(unfenced)).toList();
+    }
+
+    @Override
+    public void beforeAcquire(LockedCall call, String lockName) {
+        unfenced.expect(lockName, call.method().waitFor());
+    }
+
+    @Override
+    public void beforeRefresh(HeldLocks acquired, LockWait wait) {
+        List<Lease> leases = acquired.fencedLeases().toList();
+        if (SpringTransactions.HAS_JPA
+                && !leases.isEmpty()
+                && OpenTransaction.writable().isEmpty()) {
+            databases.forEach((dataSource, database) -> EntityManagers.sessionsOn(dataSource)
+                    .forEach(session -> session.useIdleConnection(
+                            idle -> database.excludeEarlierHolders(idle, wait.remaining(), leases))));
+        }
     }
 
     @Override
@@ -71,8 +108,9 @@ public final class SpringFence implements CallFence, SmartInitializingSingleton 
 
     @Override
     public boolean checksSnapshot(LockedCall call, Connection connection) {
-        return call.locks().values().stream().allMatch(LockSettings::isExclusive)
-                && FencedTransaction.writable().stream().anyMatch(each -> each.uses(connection) && each.canClaim());
+        return call.locks().values().stream().allMatch(LockSettings::isFenced)
+                && !unfenced.haveBypassed(call.method())
+                && FencedTransaction.writable().stream().anyMatch(each -> each.uses(connection) && each.willClaim());
     }
 
     @Override
@@ -85,6 +123,6 @@ public final class SpringFence implements CallFence, SmartInitializingSingleton 
     }
 
     private static boolean isFenced(LockedCall call) {
-        return call.locks().values().stream().anyMatch(LockSettings::isExclusive);
+        return call.locks().values().stream().anyMatch(LockSettings::isFenced);
     }
 }

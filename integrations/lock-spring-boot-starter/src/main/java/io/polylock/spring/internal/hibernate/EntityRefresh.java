@@ -71,7 +71,7 @@ final class EntityRefresh {
     }
 
     /** Throws {@link OptimisticLockingFailureException} if an entity is outdated and cannot be updated. */
-    void run() {
+    private void run() {
         if (entities.isEmpty()) {
             return;
         }

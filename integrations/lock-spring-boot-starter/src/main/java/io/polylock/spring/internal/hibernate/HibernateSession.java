@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hibernate.FlushMode;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -86,8 +87,17 @@ public record HibernateSession(SessionImplementor session) {
         ManualFlush.untilCompletion(session);
     }
 
-    public void refreshInTransaction(LockedCall call) {
-        new EntityRefresh(session, call).run();
+    /** Returns true if a query without a lock has loaded an entity. */
+    public boolean hasRead() {
+        return Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
+                .anyMatch(each -> each.getValue().getLockMode() == org.hibernate.LockMode.READ);
+    }
+
+    /** Lends the connection of a session that has entities and no transaction. */
+    public void useIdleConnection(Consumer<Connection> work) {
+        if (hasEntities() && !session.isTransactionInProgress()) {
+            session.doWork(work::accept);
+        }
     }
 
     public void refresh(LockedCall call) {

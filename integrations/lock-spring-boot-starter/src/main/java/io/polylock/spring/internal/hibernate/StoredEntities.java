@@ -6,7 +6,6 @@ import jakarta.persistence.EntityGraph;
 import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,17 +38,11 @@ record StoredEntities(SessionImplementor session, SharedSessionContractImplement
     }
 
     /**
-     * Runs the work in the transaction of the session, or else in one of its own. PostgreSQL needs one for large objects, an earlier one may
+     * Runs the work in a transaction of its own. PostgreSQL needs one for large objects, an earlier one may
      * have an old snapshot, and an open one would keep Spring from setting the isolation of the next.
      */
     static void read(SessionImplementor session, Consumer<StoredEntities> work) {
         session.doWork(connection -> {
-            if (session.isTransactionInProgress()) {
-                Savepoint start = connection.setSavepoint();
-                read(session, connection, () -> connection.rollback(start), work);
-                connection.releaseSavepoint(start);
-                return;
-            }
             boolean autoCommit = connection.getAutoCommit();
             if (autoCommit) {
                 connection.setAutoCommit(false);

@@ -28,6 +28,11 @@ record DeclaredLock(String name, Optional<LockKey> key, LockSettings settings) {
                 || other.canName(this);
     }
 
+    /** Returns true if a call can get this lock name from the annotation. */
+    boolean matches(String lockName) {
+        return key.isPresent() ? lockName.startsWith(name + "/") : lockName.equals(name);
+    }
+
     private boolean canName(DeclaredLock longer) {
         return key.isPresent() && longer.name.startsWith(name + "/");
     }

@@ -11,7 +11,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The attributes of {@link Locked} that may differ between the locks of one method. */
-public record LockSettings(Duration ttl, Duration minHold, Optional<Duration> maxHold, int permits, LockMode mode) {
+public record LockSettings(
+        Duration ttl, Duration minHold, Optional<Duration> maxHold, int permits, LockMode mode, Fencing fencing) {
+
+    /** The attribute {@code fenced}. */
+    public enum Fencing {
+        ON,
+        OFF
+    }
 
     public DistributedLock applyTo(DistributedLock lock) {
         DistributedLock unlimited =
@@ -24,12 +31,12 @@ public record LockSettings(Duration ttl, Duration minHold, Optional<Duration> ma
         return mode == LockMode.WRITE ? this : other;
     }
 
-    public boolean isExclusive() {
-        return mode == LockMode.WRITE && permits == 1;
+    public boolean isFenced() {
+        return fencing == Fencing.ON && mode == LockMode.WRITE && permits == 1;
     }
 
     boolean equalsExceptMode(LockSettings other) {
-        return equals(new LockSettings(other.ttl, other.minHold, other.maxHold, other.permits, mode));
+        return equals(new LockSettings(other.ttl, other.minHold, other.maxHold, other.permits, mode, other.fencing));
     }
 
     /** Lets the release of a lease with these settings free its lock at once. */

@@ -35,9 +35,33 @@ public record LockedMethod(
         IfLocked ifLocked,
         FailedHolds failedHolds) {
 
-    /** Returns the fixed parts of the lock names. */
+    /** Describes work that is locked without an annotation. */
+    public static LockedMethod ofWork(String description, Duration waitFor) {
+        return new LockedMethod(
+                description,
+                Object.class,
+                ResultKind.VALUE,
+                List.of(),
+                waitFor,
+                ReleaseAfter.CALLER_TRANSACTION,
+                IfLocked.FAIL,
+                new FailedHolds());
+    }
+
+    /** Returns the fixed parts of the lock names, or the description if there are none. */
     public String name() {
-        return locks.stream().map(DeclaredLock::name).distinct().sorted().collect(Collectors.joining(", "));
+        String fixed = locks.stream()
+                .map(DeclaredLock::name)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", "));
+        return fixed.isEmpty() ? description : fixed;
+    }
+
+    /** Returns true if a call may claim the row of this lock. */
+    public boolean mayFence(String lockName) {
+        return locks.stream().anyMatch(lock -> lock.settings().isFenced() && lock.matches(lockName));
     }
 
     /** Returns the locks that a call needs. All calls acquire them in the order of the names, which prevents deadlocks. */

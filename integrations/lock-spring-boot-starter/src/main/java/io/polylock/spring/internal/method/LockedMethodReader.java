@@ -117,7 +117,7 @@ public final class LockedMethodReader {
                 throw new InvalidSetupException(
                         "Two @Locked annotations of " + declaration + " can name the same lock of \"" + lock.name()
                                 + "\" with different settings",
-                        "give both the same ttl, minHold, maxHold and permits");
+                        "give both the same ttl, minHold, maxHold and permits, and the same value of fenced");
             }
         }
     }
@@ -154,7 +154,13 @@ public final class LockedMethodReader {
         return new DeclaredLock(
                 name(annotation.value(), declaration.toString()),
                 resolve(annotation.key()).map(key -> new LockKey(declaration, key, beans)),
-                new LockSettings(ttl, minHold, maxHold, permits, annotation.mode()));
+                new LockSettings(
+                        ttl,
+                        minHold,
+                        maxHold,
+                        permits,
+                        annotation.mode(),
+                        annotation.fenced() ? LockSettings.Fencing.ON : LockSettings.Fencing.OFF));
     }
 
     private String name(String value, String description) {

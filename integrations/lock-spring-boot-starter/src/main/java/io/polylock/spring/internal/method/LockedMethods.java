@@ -4,6 +4,7 @@ package io.polylock.spring.internal.method;
 import io.polylock.LockManager;
 import io.polylock.spring.Locked;
 import java.lang.reflect.Method;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,6 +44,16 @@ public final class LockedMethods extends StaticMethodMatcherPointcut {
     /** Returns true once a bean of any context has such a method. For code that Spring does not create. */
     public static boolean exist() {
         return FOUND_ANY.get();
+    }
+
+    /** Lets {@link #exist} return true, for work that is locked without an annotation. */
+    public static void expectLockedWork() {
+        FOUND_ANY.set(true);
+    }
+
+    /** Returns the methods of the beans that exist. */
+    public Collection<LockedMethod> all() {
+        return checked.values();
     }
 
     /** Checks that the store can lock all methods: now for the beans that exist, and for later ones when they are created. */

@@ -37,6 +37,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param staleData Whether a @Locked method that may get data from before its lock, or release the lock before its work has ended, causes a warning or fails.
  * @param fence Whether each JDBC or JPA transaction of a @Locked method first claims the rows of its locks in the table polylock_fence
  *     of its database, so that it cannot lose an update. Needs lock-jdbc.
+ * @param fenceTable Table of the fence, with or without a schema. Applications that keep their locks apart, for example by
+ *     polylock.key-prefix, need a table each.
  */
 @ConfigurationProperties("polylock")
 public record PolylockProperties(
@@ -56,7 +58,8 @@ public record PolylockProperties(
         @DefaultValue("false") boolean sharePool,
         @DefaultValue("1h") Duration retention,
         @DefaultValue("warn") Reaction staleData,
-        @DefaultValue("false") boolean fence) {
+        @DefaultValue("false") boolean fence,
+        @DefaultValue("polylock_fence") String fenceTable) {
 
     /** The values of the property {@code polylock.stale-data}. */
     public enum Reaction {

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -29,6 +31,15 @@ public final class EntityManagers {
                             () -> call.reportStaleData(
                                     "the starter can refresh entities only with Hibernate", HibernateSession.REMEDY));
         }
+    }
+
+    /** Returns the sessions of this thread on a data source. */
+    public static Stream<HibernateSession> sessionsOn(DataSource dataSource) {
+        Stream<EntityManagerHolder> holders = TransactionSynchronizationManager.getResourceMap().entrySet().stream()
+                .filter(bound -> bound.getKey() instanceof EntityManagerFactoryInfo factory
+                        && dataSource.equals(factory.getDataSource()))
+                .map(bound -> (EntityManagerHolder) bound.getValue());
+        return open(holders).flatMap(entityManager -> hibernate(entityManager).stream());
     }
 
     /** Returns the session among the resources of a transaction. */

@@ -36,10 +36,7 @@ public final class OpenTransaction {
     /** The rows of the fence that a transaction holds. */
     public interface Claims {
 
-        /** The commit or rollback has begun. */
-        void completed();
-
-        /** The last callback has run, and the locks are still held. */
+        /** The commit or rollback is over, and the connection and the locks are still held. Has no effect the second time. */
         void ended(int status);
     }
 
@@ -296,7 +293,7 @@ public final class OpenTransaction {
 
         @Override
         public void afterCompletion(int status) {
-            claims.completed();
+            claims.ended(status);
         }
     }
 

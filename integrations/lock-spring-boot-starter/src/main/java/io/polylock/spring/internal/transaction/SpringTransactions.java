@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -179,11 +180,21 @@ public final class SpringTransactions implements Transactions {
         }
     }
 
+    @Override
+    public boolean isReadOnly(LockedCall call) {
+        return definitionOf(call).filter(TransactionDefinition::isReadOnly).isPresent();
+    }
+
     private boolean hasPropagation(LockedCall call, Propagation... anyOf) {
-        TransactionDefinition transaction = attributes.getTransactionAttribute(
-                call.invocation().getMethod(), LockedMethods.targetTypeOf(call.invocation()));
-        return transaction != null
-                && Stream.of(anyOf).anyMatch(each -> each.value() == transaction.getPropagationBehavior());
+        return definitionOf(call)
+                .filter(transaction ->
+                        Stream.of(anyOf).anyMatch(each -> each.value() == transaction.getPropagationBehavior()))
+                .isPresent();
+    }
+
+    private Optional<TransactionDefinition> definitionOf(LockedCall call) {
+        return Optional.ofNullable(attributes.getTransactionAttribute(
+                call.invocation().getMethod(), LockedMethods.targetTypeOf(call.invocation())));
     }
 
     public static Stream<Connection> jdbcConnections() {

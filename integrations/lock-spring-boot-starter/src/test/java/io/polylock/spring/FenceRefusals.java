@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.spring;
+
+import static io.polylock.jdbc.ClaimRefusedException.Reason.OUTDATED_LEASE;
+import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
+import static io.polylock.spring.RunningShop.assertRefused;
+import static io.polylock.spring.RunningShop.onOtherThread;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.springframework.transaction.TransactionDefinition.ISOLATION_READ_COMMITTED;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.LockBackendException;
+import io.polylock.LockTimeoutException;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.spring.internal.transaction.OpenTransaction;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** What the fence refuses, and what it says that it does not cover. */
+record FenceRefusals(RunningShop shop) {
+
+    void aRefusalAtTheBeginRunsNoWorkAndLeavesTheCallerIntact() {
+        shop.methods.required(shop::increment);
+        shop.outside.update("UPDATE polylock_fence SET token = 9007199254740991");
+        long before = shop.count();
+
+        assertRefused(OUTDATED_LEASE, () -> shop.methods.required(RunningShop::noWork));
+        shop.methods.plain(() -> assertRefused(OUTDATED_LEASE, () -> shop.transaction("first", RunningShop::noWork)));
+        shop.transaction("first", () -> {
+            assertRefused(OUTDATED_LEASE, () -> shop.methods.requiresNew(RunningShop::noWork));
+            shop.increment();
+        });
+        assertRefused(
+                OUTDATED_LEASE, () -> shop.transaction("second", () -> shop.methods.required(RunningShop::noWork)));
+
+        assertThat(shop.count()).isEqualTo(before + 1);
+        assertThat(TransactionSynchronizationManager.getResourceMap()).isEmpty();
+        assertThat(OpenTransaction.all()).isEmpty();
+        Eventually.until(
+                Duration.ofSeconds(30),
+                () -> shop.context
+                                .getBean(HikariDataSource.class)
+                                .getHikariPoolMXBean()
+                                .getActiveConnections()
+                        == 0);
+        shop.outside.update("DELETE FROM polylock_fence");
+    }
+
+    void aStaleSnapshotIsRefusedAndCannotCommit() {
+        long before = shop.count();
+        assertRefused(
+                STALE_SNAPSHOT,
+                () -> shop.repeatableRead(() -> {
+                    shop.read();
+                    onOtherThread(() -> shop.methods.required(shop::increment));
+                    // MySQL and MariaDB refuse only the commit.
+                    var caught = catchThrowable(
+                            () -> shop.methods.plain(shop.isPostgres() ? RunningShop::noWork : shop::increment));
+                    assertThat(caught != null).isEqualTo(shop.isPostgres());
+                }));
+        shop.repeatableRead(() -> {
+            shop.read();
+            shop.methods.required(shop::increment);
+            shop.methods.required(shop::increment);
+        });
+        assertThat(shop.count()).isEqualTo(before + 3);
+    }
+
+    void aBusyRowEndsTheWait() throws SQLException {
+        try (Connection paused =
+                        Objects.requireNonNull(shop.outside.getDataSource()).getConnection();
+                var statement = paused.createStatement()) {
+            paused.setAutoCommit(false);
+            statement.execute("UPDATE polylock_fence SET token = token + 1");
+            assertThatExceptionOfType(LockTimeoutException.class)
+                    .isThrownBy(() -> shop.methods.withoutWait(RunningShop::noWork))
+                    .withMessageContaining("polylock_fence")
+                    .satisfies(timeout -> assertThat(timeout.getSuppressed()).isEmpty());
+            paused.rollback();
+        }
+    }
+
+    void sharedLeasesAndReadOnlyTransactionsClaimNothing() {
+        shop.outside.update("DELETE FROM polylock_fence");
+        shop.methods.readOnly(shop::read);
+        shop.methods.reader(shop::increment);
+        shop.methods.permit(shop::increment);
+        assertThat(shop.outside.queryForList("SELECT * FROM polylock_fence")).isEmpty();
+    }
+
+    void whatIsNotCoveredIsSaid() {
+        shop.methods.plain(shop::increment);
+        shop.methods.plain(() -> {
+            TransactionTemplate readOnly = shop.template("first");
+            readOnly.setReadOnly(true);
+            readOnly.executeWithoutResult(status -> shop.read());
+            shop.transaction("first", shop::increment);
+        });
+        TransactionTemplate readingCaller = shop.template("first");
+        readingCaller.setReadOnly(true);
+        readingCaller.setIsolationLevel(ISOLATION_READ_COMMITTED);
+        readingCaller.executeWithoutResult(status -> shop.methods.required(() -> shop.requiresNew(shop::increment)));
+        shop.transaction(
+                "second",
+                () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        shop.methods.plain(() -> {});
+                    }
+                }));
+        assertThat(shop.methods.reactive().block()).isEqualTo("result");
+        assertThat(shop.log.messages())
+                .filteredOn(message -> message.contains("is not covered"))
+                .satisfiesExactly(
+                        outside -> assertThat(outside).contains("without a JDBC or JPA transaction", "@Transactional"),
+                        apart -> assertThat(apart).contains("reads in one transaction and writes in another"),
+                        joined -> assertThat(joined).contains("Methods.required", "reads in one transaction"),
+                        listener -> assertThat(listener).contains("has finished", "REQUIRES_NEW"),
+                        reactive -> assertThat(reactive).contains("R2DBC"));
+
+        shop.outside.execute("DROP TABLE polylock_fence");
+        assertThatExceptionOfType(LockBackendException.class)
+                .isThrownBy(() -> shop.methods.required(RunningShop::noWork))
+                .withMessageContaining("polylock.create-table=true");
+    }
+
+    void aKnownSnapshotIsRefusedBeforeTheMethod() {
+        EntityManager entities =
+                SharedEntityManagerCreator.createSharedEntityManager(shop.context.getBean(EntityManagerFactory.class));
+        assertRefused(
+                STALE_SNAPSHOT,
+                () -> shop.repeatableRead(() -> {
+                    entities.find(FencedShop.Tally.class, 1L);
+                    onOtherThread(() -> shop.methods.required(shop::increment));
+                    shop.methods.required(RunningShop::noWork);
+                }));
+        assertRefused(
+                STALE_SNAPSHOT,
+                () -> shop.repeatableRead(() -> {
+                    shop.read();
+                    onOtherThread(() -> shop.methods.required(shop::increment));
+                    shop.methods.plain(() -> shop.requiresNew(RunningShop::noWork));
+                }));
+    }
+}
