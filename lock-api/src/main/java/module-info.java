@@ -2,7 +2,6 @@
 /** The API for applications, the SPI for backends, and the engine that connects them. Requires only the JDK. */
 module io.polylock {
     requires static com.google.errorprone.annotations;
-    requires static java.management;
     requires static jdk.jfr;
     // one annotation, which only the Kotlin compiler reads
     requires static kotlin.stdlib;

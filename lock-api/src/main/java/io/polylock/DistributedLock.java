@@ -137,7 +137,7 @@ public final class DistributedLock {
     /**
      * Acquires the lock, and waits until it is free if necessary. If this method throws, the caller holds no lease.
      * If the turn of the call comes just before its deadline, it still waits for the answer of the store, by default for 250 ms at most.
-     * While the JVM loads classes or is throttled, the first call on a backend can take up to two minutes longer.
+     * Until the store has answered the manager once, a call can take up to {@link ManagerOptions#connectWithin}.
      *
      * @param wait the longest time to wait: not negative; zero means one attempt
      * @return the lease

@@ -52,8 +52,8 @@ public interface Lease extends AutoCloseable {
 
     /**
      * Returns whether the lease certainly excludes other holders now. The answer comes from local clocks, without a
-     * request to the store. It is false after the end of the validity and after a release. After the machine slept, it
-     * is false until the store has renewed the lease.
+     * request to the store. It is false after the end of the validity and after a release. Once it is false, it stays
+     * false, and a loss is reported. A step of the wall clock ahead, as after a sleep of the machine, shortens the validity by its size.
      */
     boolean isHeld();
 
@@ -63,7 +63,8 @@ public interface Lease extends AutoCloseable {
     /**
      * Registers an action for the loss of the lease. The manager calls it once, at the end of the validity at the
      * latest, or at once if the lease is lost already. It is not called after a release. It runs on a thread of the
-     * manager, or on the calling thread if the manager is closed. Exceptions of the action are logged. The action
+     * manager, or on the calling thread if the manager is closed. It may block: while fewer than 256 actions do, others start within
+     * about a second. Exceptions of the action are logged. The action
      * should not refer to this lease, because that keeps the lease reachable, and so renewed.
      *
      * @param action receives the cause of the loss

@@ -20,9 +20,21 @@ import java.util.stream.Stream;
  *     10 s
  * @param clock the source of time and threads; by default the system clock
  * @param listeners receive the events of the manager, each on its own thread; by default there are none
+ * @param connectWithin the time for the first connection, during which calls may outlast their wait: not negative, by default 30 s. It
+ *     ends when the store answers or refuses a connection
+ * @param maxWaitingCalls the number of calls beyond which a further one fails at once: positive, by default as many as fill about two
+ *     thirds of the heap
  */
 public record ManagerOptions(
-        String label, Duration answerWithin, Duration closeGrace, LockClock clock, List<LockListener> listeners) {
+        String label,
+        Duration answerWithin,
+        Duration closeGrace,
+        LockClock clock,
+        List<LockListener> listeners,
+        Duration connectWithin,
+        int maxWaitingCalls) {
+
+    private static final int BYTES_OF_A_WAITING_CALL = 1_400;
 
     /** The default options. */
     public static final ManagerOptions DEFAULTS = new ManagerOptions(
@@ -39,6 +51,26 @@ public record ManagerOptions(
         Checks.notNegative("close grace", closeGrace);
         Objects.requireNonNull(clock, "clock");
         listeners = List.copyOf(listeners);
+        Checks.notNegative("the time for the first connection", connectWithin);
+        if (maxWaitingCalls < 1) {
+            throw new IllegalArgumentException(
+                    "the limit of waiting calls must be positive but was " + maxWaitingCalls);
+        }
+    }
+
+    /**
+     * Creates options with the default time for the first connection, and the default limit of waiting calls.
+     *
+     * @param label tells operators who holds a lock
+     * @param answerWithin the time limit of one request
+     * @param closeGrace the time that a closing manager waits for the release of leases
+     * @param clock the source of time and threads
+     * @param listeners receive the events of the manager
+     */
+    public ManagerOptions(
+            String label, Duration answerWithin, Duration closeGrace, LockClock clock, List<LockListener> listeners) {
+        this(label, answerWithin, closeGrace, clock, listeners, Duration.ofSeconds(30), (int)
+                Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 3 * 2 / BYTES_OF_A_WAITING_CALL));
     }
 
     /**
@@ -47,7 +79,7 @@ public record ManagerOptions(
      * @param newLabel at most 255 code points, well-formed, without control characters
      */
     public ManagerOptions withLabel(String newLabel) {
-        return new ManagerOptions(newLabel, answerWithin, closeGrace, clock, listeners);
+        return new ManagerOptions(newLabel, answerWithin, closeGrace, clock, listeners, connectWithin, maxWaitingCalls);
     }
 
     /**
@@ -56,7 +88,7 @@ public record ManagerOptions(
      * @param bound the time limit: positive, at most 365 days
      */
     public ManagerOptions withAnswerWithin(Duration bound) {
-        return new ManagerOptions(label, bound, closeGrace, clock, listeners);
+        return new ManagerOptions(label, bound, closeGrace, clock, listeners, connectWithin, maxWaitingCalls);
     }
 
     /**
@@ -65,7 +97,7 @@ public record ManagerOptions(
      * @param grace the close grace: not negative
      */
     public ManagerOptions withCloseGrace(Duration grace) {
-        return new ManagerOptions(label, answerWithin, grace, clock, listeners);
+        return new ManagerOptions(label, answerWithin, grace, clock, listeners, connectWithin, maxWaitingCalls);
     }
 
     /**
@@ -74,7 +106,7 @@ public record ManagerOptions(
      * @param newClock for example a {@link io.polylock.memory.VirtualClock}
      */
     public ManagerOptions withClock(LockClock newClock) {
-        return new ManagerOptions(label, answerWithin, closeGrace, newClock, listeners);
+        return new ManagerOptions(label, answerWithin, closeGrace, newClock, listeners, connectWithin, maxWaitingCalls);
     }
 
     /**
@@ -86,6 +118,24 @@ public record ManagerOptions(
         Objects.requireNonNull(listener, "listener");
         List<LockListener> more =
                 Stream.concat(listeners.stream(), Stream.of(listener)).toList();
-        return new ManagerOptions(label, answerWithin, closeGrace, clock, more);
+        return new ManagerOptions(label, answerWithin, closeGrace, clock, more, connectWithin, maxWaitingCalls);
+    }
+
+    /**
+     * Returns these options with another time for the first connection.
+     *
+     * @param time not negative; with zero, no call outlasts its wait
+     */
+    public ManagerOptions withConnectWithin(Duration time) {
+        return new ManagerOptions(label, answerWithin, closeGrace, clock, listeners, time, maxWaitingCalls);
+    }
+
+    /**
+     * Returns these options with another limit of waiting calls.
+     *
+     * @param calls positive
+     */
+    public ManagerOptions withMaxWaitingCalls(int calls) {
+        return new ManagerOptions(label, answerWithin, closeGrace, clock, listeners, connectWithin, calls);
     }
 }

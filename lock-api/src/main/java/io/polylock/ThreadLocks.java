@@ -44,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  *   <li>If a thread has lost the lock and acquires it again, {@code tryLock} returns false once and ends the hold, so
  *       that there is nothing left to unlock, and {@code lock} throws {@link LeaseLostException}.
  *   <li>A thread that holds a lock gets {@link IllegalStateException} if it locks it again with another number of permits.
- *   <li>After the machine slept, both throw {@link LeaseLostException} until the store has renewed the lock.
  * </ul>
  */
 public final class ThreadLocks {
@@ -200,12 +199,11 @@ public final class ThreadLocks {
 
         /** Ends a hold that was lost, because callers do not unlock a lock after a failed {@code tryLock}. */
         private boolean enterAgain(Hold hold) {
-            if (hold.lease.isLost()) {
+            if (!hold.lease.isHeld()) {
                 end();
                 hold.lease.release();
                 return false;
             }
-            hold.lease.requireHeld();
             hold.enter(mode());
             return true;
         }

@@ -8,7 +8,7 @@ import io.polylock.LossCause;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.acquire.AcquireAttempt;
 import io.polylock.internal.acquire.CallContext;
-import io.polylock.internal.acquire.StartPhase;
+import io.polylock.internal.acquire.FirstConnection;
 import io.polylock.internal.call.Calls;
 import io.polylock.internal.call.SeveralLocks;
 import io.polylock.internal.common.Checks;
@@ -43,7 +43,7 @@ public final class Engine {
 
     private final EngineContext context;
     private final ManagerLifecycle lifecycle;
-    private final StartPhase startPhase;
+    private final FirstConnection firstConnection;
     private final WaitQueues waitQueues;
     private final RenewalScheduler renewals;
     private final LeaseReleaser releaser;
@@ -52,19 +52,15 @@ public final class Engine {
     private final Candidates candidates;
 
     public Engine(LockBackend backend, ManagerOptions options, EngineSettings settings) {
-        this(backend, options, settings, StartPhase.Source.of(options.clock(), backend));
-    }
-
-    Engine(LockBackend backend, ManagerOptions options, EngineSettings settings, StartPhase.Source start) {
         context = EngineContext.of(backend, options, settings);
-        lifecycle = new ManagerLifecycle(context.clock());
-        startPhase = new StartPhase(context, start);
+        lifecycle = new ManagerLifecycle(context.clock(), options.maxWaitingCalls());
+        firstConnection = new FirstConnection(context, options.connectWithin());
         waitQueues = new WaitQueues(context.clock(), context.sharedTimer(), settings, context.overtime());
         renewals = new RenewalScheduler(context);
         LeaseFactory leaseFactory = new LeaseFactory(context, lifecycle, waitQueues, renewals);
         releaser = new LeaseReleaser(context, lifecycle, waitQueues, leaseFactory);
-        AcquireAttempt attempt = new AcquireAttempt(context, leaseFactory, releaser, options.label());
-        CallContext callContext = new CallContext(context, lifecycle, waitQueues, startPhase, attempt);
+        AcquireAttempt attempt = new AcquireAttempt(context, leaseFactory, releaser, firstConnection, options.label());
+        CallContext callContext = new CallContext(context, lifecycle, waitQueues, firstConnection, attempt);
         calls = new Calls(callContext);
         severalLocks = new SeveralLocks(context, callContext, calls);
         candidates = new Candidates(context, calls, options.closeGrace());
@@ -97,11 +93,12 @@ public final class Engine {
             context.store()
                     .renew(new LockRequest(PING, OwnerToken.random(), "", Checks.SMALLEST_RENEWED_TTL, timeLimit));
         }
+        firstConnection.answered();
     }
 
     public Optional<LockHolder> holder(LockName name) {
         try {
-            return startPhase
+            return firstConnection
                     .run(Duration.ZERO, noWait -> inspection().inspect(name, context.answerWithin()))
                     .map(holder -> lockHolder(name, holder));
         } catch (InterruptedException e) {

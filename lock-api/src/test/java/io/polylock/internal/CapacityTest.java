@@ -38,8 +38,10 @@ public class CapacityTest {
 
     private final VirtualClock clock = fixture.clock;
     private final RemoteStore store = new RemoteStore(fixture.store, clock);
-    private final LockManager manager =
-            LockManager.of(store, new ManagerOptions("me", EngineFixture.TIMEOUT, Duration.ZERO, clock, List.of()));
+    private final LockManager manager = LockManager.of(
+            store,
+            new ManagerOptions("me", EngineFixture.TIMEOUT, Duration.ZERO, clock, List.of())
+                    .withConnectWithin(Duration.ZERO));
 
     public static Stream<Arguments> kinds() {
         return Stream.of(LeaseKind.values())
@@ -202,8 +204,9 @@ public class CapacityTest {
     @EnumSource
     void aClosingManagerLetsTheStoreEndTheMinimumHoldsOfManyFullLocks(LeaseKind kind) throws Exception {
         Duration hold = Duration.ofSeconds(10);
-        ManagerOptions options =
-                new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of());
+        ManagerOptions options = new ManagerOptions(
+                        "me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of())
+                .withConnectWithin(Duration.ZERO);
         RemoteStore distant = new RemoteStore(fixture.store, clock);
         LockManager leaving = LockManager.of(distant, options);
         distant.roundTrip = Duration.ZERO;

@@ -122,7 +122,8 @@ public final class EngineFixture implements AutoCloseable {
         backend = new ScriptedBackend(MemoryLockBackend.of(store), clock, missing);
         manager = ManagerAccess.on(new Engine(
                 wrapper.apply(backend),
-                new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, engineClock.apply(clock), List.of(listeners)),
+                new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, engineClock.apply(clock), List.of(listeners))
+                        .withConnectWithin(Duration.ZERO),
                 engineSettings));
         lock = manager.lock(NAME);
     }
@@ -143,7 +144,7 @@ public final class EngineFixture implements AutoCloseable {
 
     /** Returns a lease that the store does not know, in an engine that has no other leases. */
     public static ActiveLease lease(EngineContext engineContext) {
-        ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock());
+        ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock(), Integer.MAX_VALUE);
         WaitQueues waitQueues = new WaitQueues(
                 engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
         LeaseFactory leaseFactory =

@@ -203,15 +203,14 @@ class ThreadLocksTest {
     }
 
     @Test
-    void aNestedTryLockAfterTheMachineSleptKeepsTheLock() {
+    void aNestedTryLockWorksAfterASmallStepOfTheClockAndEndsTheHoldAfterALargeOne() {
         lock.lock();
-        engineFixture.clock.moveWallClock(Duration.ofMinutes(1));
-        assertThatThrownBy(lock::tryLock).isInstanceOf(LeaseLostException.class);
-        assertThat(isTaken()).isTrue();
-        engineFixture.clock.advance(EngineFixture.TTL.dividedBy(2));
+
+        engineFixture.clock.moveWallClock(Duration.ofSeconds(1));
         assertThat(lock.tryLock()).isTrue();
-        lock.unlock();
-        lock.unlock();
+
+        engineFixture.clock.moveWallClock(Duration.ofMinutes(1));
+        assertThat(lock.tryLock()).isFalse();
         assertThat(isTaken()).isFalse();
     }
 

@@ -6,6 +6,7 @@ import io.polylock.LockListener;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.internal.common.LockOptions;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.spi.LockBackend;
@@ -25,7 +26,7 @@ final class Client {
     final ManagerClock clock;
 
     private final World world;
-    private boolean closing;
+    final CompletableFuture<Boolean> closing = new CompletableFuture<>();
 
     Client(World world, String name, MemoryStore store, UnaryOperator<LockBackend> wrapper) {
         this.world = world;
@@ -35,6 +36,7 @@ final class Client {
         this.backend =
                 new SimulatedBackend(world, link, new StoreRequests(world, name, MemoryLockBackend.of(store)), clock);
         ManagerOptions options = ManagerOptions.DEFAULTS
+                .withConnectWithin(Duration.ZERO)
                 .withLabel(name)
                 .withClock(clock)
                 .withAnswerWithin(world.setup.answerWithin())
@@ -77,14 +79,20 @@ final class Client {
         }
     }
 
+    void blockUntilTheEnd() {
+        LockClock.Pause pause = world.clock.newPause();
+        var unused = CompletableFuture.anyOf(closing, world.callsEnded).thenRun(pause::wake);
+        BestEffort.quietly(() -> pause.await(Duration.ofDays(1)));
+    }
+
     boolean isClosing() {
-        return closing;
+        return closing.isDone();
     }
 
     /** Closes the manager, and returns the time that this took in nanoseconds. */
     long close() {
         long start = world.now();
-        closing = true;
+        closing.complete(true);
         world.note("", name + " closes");
         manager.close();
         world.note("", name + " is closed");

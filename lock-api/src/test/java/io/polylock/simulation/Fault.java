@@ -33,7 +33,11 @@ enum Fault {
     /** The JVM cannot start a thread of a pool. */
     NO_THREAD,
     /** The JVM cannot start the timer of a new lease. */
-    NO_TIMER;
+    NO_TIMER,
+    /** The heap is full for a moment, during a task of the timer or a renewal. */
+    FULL_HEAP,
+    /** A loss action does not return until the calls have ended. */
+    BLOCKED_ACTION;
 
     static final List<Fault> OF_REQUESTS = List.copyOf(EnumSet.range(NO_CONNECTION, SILENT_SERVER));
 

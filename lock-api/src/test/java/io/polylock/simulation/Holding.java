@@ -4,15 +4,18 @@ package io.polylock.simulation;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
+import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.EngineInternals;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** One lease that the application has received, and the work that it does with it. */
 final class Holding {
@@ -25,6 +28,7 @@ final class Holding {
     final List<LockOptions> terms = new ArrayList<>();
 
     private final World world;
+    private final CompletableFuture<LossCause> notice = new CompletableFuture<>();
 
     Holding(World world, Call call, Lease lease) {
         this.world = world;
@@ -37,6 +41,24 @@ final class Holding {
         // The TTL of the first request ends with such a minimum hold, so the manager sends no release.
         grant.leftToTtl = call.terms.minHold().compareTo(call.terms.ttl()) > 0;
         addTerms(call.terms);
+        if (world.setup.faults().contains(Fault.BLOCKED_ACTION) && !call.client.isClosing()) {
+            lease.onLost(cause -> call.client.blockUntilTheEnd());
+        }
+        if (!world.setup.faults().isEmpty()) {
+            lease.onLost(notice::complete);
+        }
+    }
+
+    /** A lease that was lost while it was held has one notice, whatever other actions do. */
+    private void requireNotice() {
+        if (!world.setup.faults().isEmpty() && !lease.isHeld()) {
+            LockClock.Scheduled check = world.startAfter(Duration.ofSeconds(15), "check of the notice", () -> {
+                if (!call.client.isClosing()) {
+                    throw new AssertionError(call + " got no notice of its loss");
+                }
+            });
+            var unused = CompletableFuture.anyOf(notice, call.client.closing).thenRun(check::cancel);
+        }
     }
 
     private void addTerms(LockOptions more) {
@@ -77,6 +99,7 @@ final class Holding {
 
     /** Releases the lease in one of the ways of the API, or leaves one alone that is lost or expires soon. */
     void end() {
+        requireNotice();
         boolean expiresSoon = terms.stream()
                 .allMatch(one ->
                         one.renewal() == LockOptions.Renewal.NONE && one.ttl().toSeconds() < 2);

@@ -2,7 +2,11 @@
 package io.polylock.simulation;
 
 import io.polylock.internal.DelegatingClock;
+import io.polylock.internal.support.FullHeap;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.Executor;
 
@@ -18,6 +22,10 @@ final class ManagerClock extends DelegatingClock {
     private final String manager;
     private final Link link;
     private boolean timerFails;
+    private boolean isChecked;
+
+    /** The readings of the clock that each thread may still make before one fails. They stand for its allocations. */
+    private final Map<Thread, Integer> readingsLeft = new HashMap<>();
 
     ManagerClock(World world, String manager, Link link) {
         super(world.schedule.newClock(manager));
@@ -32,6 +40,33 @@ final class ManagerClock extends DelegatingClock {
 
     void stepEnded() {
         timerFails = false;
+        isChecked = true;
+    }
+
+    void checksEnded() {
+        isChecked = false;
+    }
+
+    @Override
+    public long nanoTime() {
+        if (!isChecked
+                && Objects.equals(
+                        readingsLeft.computeIfPresent(Thread.currentThread(), (thread, left) -> left - 1), 0)) {
+            var unused = cause(Fault.FULL_HEAP);
+            throw new OutOfMemoryError("Java heap space");
+        }
+        return delegate.nanoTime();
+    }
+
+    private void runOnFullHeap(Runnable task) {
+        if (world.happens(Fault.FULL_HEAP)) {
+            readingsLeft.put(Thread.currentThread(), world.dice.between(1, 12));
+        }
+        try {
+            task.run();
+        } finally {
+            readingsLeft.remove(Thread.currentThread());
+        }
     }
 
     @Override
@@ -76,7 +111,7 @@ final class ManagerClock extends DelegatingClock {
                     timerFails = false;
                     throw cause(Fault.NO_TIMER);
                 }
-                return delegate.after(delay, task);
+                return delegate.after(delay, () -> runOnFullHeap(FullHeap.repeating(task)));
             }
 
             @Override
@@ -87,7 +122,7 @@ final class ManagerClock extends DelegatingClock {
                     if (!closed && world.happens(Fault.NO_THREAD) && world.dice.oneIn(3)) {
                         throw cause(Fault.NO_THREAD);
                     }
-                    lane.execute(() -> runLate(task));
+                    lane.execute(() -> runLate(laneName.startsWith("renewal") ? () -> runOnFullHeap(task) : task));
                 };
             }
         };

@@ -56,7 +56,7 @@ final class Simulation {
     }
 
     private void main() {
-        CompletableFuture<Boolean> callsEnded = new CompletableFuture<>();
+
         List<CompletableFuture<Boolean>> threads = new ArrayList<>();
         threads.add(crowd.start());
         for (Client client : clients) {
@@ -65,11 +65,11 @@ final class Simulation {
                 threads.add(world.start(name, new Caller(world, client, name, safety, progress)));
             }
             if (world.dice.oneIn(6) && world.setup.load() == Crowd.Load.NONE) {
-                client.disrupt(client.name + " closer", callsEnded, () -> progress.close(client));
+                client.disrupt(client.name + " closer", world.callsEnded, () -> progress.close(client));
             }
         }
         threads.forEach(world::await);
-        callsEnded.complete(true);
+        world.callsEnded.complete(true);
         world.endFaults();
         new EndCheck(world, clients, MemoryLockBackend.of(store)).run();
     }
@@ -78,5 +78,6 @@ final class Simulation {
         clients.forEach(client -> client.clock.stepEnded());
         safety.afterStep();
         progress.afterStep();
+        clients.forEach(client -> client.clock.checksEnded());
     }
 }

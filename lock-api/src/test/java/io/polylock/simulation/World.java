@@ -18,6 +18,7 @@ final class World {
     final Trace trace = new Trace();
     final Ledger ledger = new Ledger(this);
     final Disturbances disturbances = new Disturbances();
+    final CompletableFuture<Boolean> callsEnded = new CompletableFuture<>();
 
     /** The clock of the application and the store. */
     final LockClock clock;

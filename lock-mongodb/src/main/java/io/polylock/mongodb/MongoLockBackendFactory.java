@@ -70,7 +70,8 @@ public final class MongoLockBackendFactory implements LockBackendFactory {
                     // The driver of Spring Boot 3.5 ignores the limit of a request while it waits for a connection.
                     .applyToConnectionPoolSettings(pool -> pool.maxWaitTime(2, TimeUnit.SECONDS))
                     // Limits the command that the driver sends when it closes. Requests have their own limits.
-                    .applyToSocketSettings(socket -> socket.readTimeout(2, TimeUnit.SECONDS))
+                    .applyToSocketSettings(
+                            socket -> socket.readTimeout(2, TimeUnit.SECONDS).connectTimeout(2, TimeUnit.SECONDS))
                     .applyConnectionString(parsed)
                     .build());
         } catch (IllegalArgumentException | IllegalStateException | UnsupportedOperationException invalid) {

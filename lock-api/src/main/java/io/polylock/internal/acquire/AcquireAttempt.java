@@ -34,7 +34,11 @@ import java.util.function.Function;
  * own owner token, so that a late request or undo cannot affect another one. Thread-safe.
  */
 public record AcquireAttempt(
-        EngineContext context, LeaseFactory leaseFactory, ActiveLease.Releaser releaser, String label) {
+        EngineContext context,
+        LeaseFactory leaseFactory,
+        ActiveLease.Releaser releaser,
+        FirstConnection firstConnection,
+        String label) {
 
     /** Sends the request. Its time limit is shortened to the TTL if that is less. */
     public PendingStep<AttemptResult> start(
@@ -48,7 +52,7 @@ public record AcquireAttempt(
         CompletableFuture<Acquisition> answer = sender.tryAcquire(slot, request);
         Function<OptionalLong, AttemptResult> toLease = token -> leaseFactory.create(
                 new Grant(slot, request, token, validity), options, attemptContext, releaser, sender);
-        return new PendingStep<>(answer, () -> finish(slot, request, answer, obstacle, toLease));
+        return new PendingStep<>(answer, () -> finish(slot, request, validity.startNanos(), answer, obstacle, toLease));
     }
 
     /** What will hold a slot if the next request finds it taken. An undo that is answered later may come too late for that request. */
@@ -59,6 +63,7 @@ public record AcquireAttempt(
     private AttemptResult finish(
             Slot slot,
             LockRequest request,
+            long sentNanos,
             CompletableFuture<Acquisition> answer,
             Obstacle obstacle,
             Function<OptionalLong, AttemptResult> toLease)
@@ -68,10 +73,15 @@ public record AcquireAttempt(
         try {
             acquisition = Futures.resultOf(answer);
         } catch (RuntimeException e) {
-            return failed(slot, request, Store.failureOf(e, Outcome.UNKNOWN, "the request for lock '" + name + "'"));
+            LockBackendException failure = Store.failureOf(e, Outcome.UNKNOWN, "the request for lock '" + name + "'");
+            firstConnection.requestFailed(failure, context.nanoTime() - sentNanos, request.answerWithin());
+            return failed(slot, request, failure);
         } catch (Error e) {
             context.undoQueue().addAttempt(slot, request);
             throw e;
+        }
+        if (acquisition instanceof Acquisition.Granted || obstacle != Obstacle.OWN_REQUEST) {
+            firstConnection.answered();
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             if (Thread.currentThread().isInterrupted()) {

@@ -10,5 +10,5 @@ public record CallContext(
         EngineContext engine,
         ManagerLifecycle lifecycle,
         WaitQueues waitQueues,
-        StartPhase startPhase,
+        FirstConnection firstConnection,
         AcquireAttempt attempt) {}

@@ -6,8 +6,8 @@ import io.polylock.LockBackendException;
 import io.polylock.internal.acquire.AcquireLoop;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.FirstConnection;
 import io.polylock.internal.acquire.Progress;
-import io.polylock.internal.acquire.StartPhase;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.concurrent.CallerLoader;
 import io.polylock.internal.context.EngineContext;
@@ -105,21 +105,30 @@ public final class AsyncAcquire {
         return waiter;
     }
 
-    /** Starts the call, once. */
+    /** Starts a call of the application, once. */
+    public void startIfRoom() {
+        try {
+            calls.lifecycle().requireRoom(waiter.name());
+        } catch (LockBackendException full) {
+            caller.events.callEnded(waiter.name(), full, 0);
+            caller.future.completeExceptionally(full);
+            return;
+        }
+        start();
+    }
+
+    /** Starts a part or a repetition of a call, once. */
     public void start() {
+        calls.firstConnection().callStarted();
         try {
             calls.lifecycle().callStarted(this, this::failClosed);
         } catch (IllegalStateException managerClosed) {
             caller.future.completeExceptionally(managerClosed);
             return;
         }
-        calls.startPhase().callStarted();
         steps.join();
         timeout = context.workers().after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::timeOut);
-        CompletableFuture<Lease> unused = caller.future.whenComplete((lease, failure) -> {
-            end();
-            calls.startPhase().callEnded();
-        });
+        CompletableFuture<Lease> unused = caller.future.whenComplete((lease, failure) -> end());
         wakeUp();
         cancelTimersIfEnded();
     }
@@ -214,9 +223,11 @@ public final class AsyncAcquire {
     }
 
     private void fail(Throwable last) {
-        Throwable failure =
-                last instanceof LockBackendException known ? StartPhase.failureOfCall(earlierFailure, known) : last;
-        if (failure instanceof LockBackendException known && calls.startPhase().repeats(known)) {
+        Throwable failure = last instanceof LockBackendException known
+                ? FirstConnection.failureOfCall(earlierFailure, known)
+                : last;
+        if (failure instanceof LockBackendException known
+                && calls.firstConnection().repeats(known)) {
             repeatLater(known);
         } else if (end()) {
             caller.events.callEnded(
@@ -244,7 +255,7 @@ public final class AsyncAcquire {
             }
             activityEnded();
         });
-        context.workers().after(StartPhase.PAUSE, () -> pauseOver.complete(null));
+        context.workers().after(FirstConnection.PAUSE, () -> pauseOver.complete(null));
     }
 
     private void failClosed() {

@@ -2,13 +2,14 @@
 package io.polylock.internal.call;
 
 import io.polylock.Lease;
+import io.polylock.LockBackendException;
 import io.polylock.LockException;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.acquire.AcquireLoop;
 import io.polylock.internal.acquire.AcquireSteps;
 import io.polylock.internal.acquire.CallContext;
+import io.polylock.internal.acquire.FirstConnection;
 import io.polylock.internal.acquire.Progress;
-import io.polylock.internal.acquire.StartPhase;
 import io.polylock.internal.async.AsyncAcquire;
 import io.polylock.internal.async.AsyncCall;
 import io.polylock.internal.common.Checks;
@@ -50,12 +51,12 @@ public final class Calls {
         options.checkTogether(context.settings());
         Recipient recipient = Recipient.startedAt(context.nanoTime());
         LongSupplier timeLimit = context.answerWithin()::toNanos;
-        StartPhase.Call<Optional<Lease>> attempt = noWait -> {
+        FirstConnection.Call<Optional<Lease>> attempt = noWait -> {
             SlotSearch search = new SlotSearch(calls, context.blockingSender(), name, options, recipient, timeLimit);
             return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
         };
         // Closing the manager need not end this call, because each of its requests has a time limit.
-        return call(name, () -> {}, context.eventPublisher(), () -> calls.startPhase()
+        return call(name, () -> {}, context.eventPublisher(), () -> calls.firstConnection()
                 .run(Duration.ZERO, attempt));
     }
 
@@ -73,12 +74,13 @@ public final class Calls {
     private LeaseHandle acquire(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
             throws InterruptedException {
         check(options, wait);
+        requireRoom(name);
         LockClock.Pause pause = context.clock().newPause();
         long startNanos = context.nanoTime();
         Waiter.Origin origin = Waiter.Origin.ofCall(startNanos, leastFirstTimeLimit, Waiter.Start.IN_TIME);
-        StartPhase.Call<LeaseHandle> attempt =
+        FirstConnection.Call<LeaseHandle> attempt =
                 time -> await(name, options, time, origin.after(context.nanoTime() - startNanos), pause);
-        return call(name, pause::wake, context.eventPublisher(), () -> calls.startPhase()
+        return call(name, pause::wake, context.eventPublisher(), () -> calls.firstConnection()
                 .run(wait, attempt));
     }
 
@@ -97,7 +99,7 @@ public final class Calls {
     /** Waits for the lock without blocking a thread. */
     public CompletableFuture<Lease> acquireAsync(LockName name, LockOptions options, Duration wait) {
         AsyncAcquire acquire = newAsyncAcquire(name, options, wait);
-        acquire.start();
+        acquire.startIfRoom();
         return acquire.future();
     }
 
@@ -109,7 +111,7 @@ public final class Calls {
             Function<? super Lease, ? extends CompletionStage<T>> body) {
         AsyncAcquire acquire = newAsyncAcquire(name, options, wait);
         CompletableFuture<T> result = new AsyncCall<>(context, body).startAfter(acquire.future());
-        acquire.start();
+        acquire.startIfRoom();
         return result;
     }
 
@@ -119,6 +121,15 @@ public final class Calls {
                 calls,
                 wakeUp -> new Waiter(slot(name, options), options, context.nanoTime(), timeOf(wait), wakeUp),
                 waiter -> newSteps(waiter, wait, context.asyncSender()));
+    }
+
+    void requireRoom(LockName name) {
+        try {
+            calls.lifecycle().requireRoom(name);
+        } catch (LockBackendException full) {
+            context.eventPublisher().callEnded(name, full, 0);
+            throw full;
+        }
     }
 
     void check(LockOptions options, Duration wait) {

@@ -44,11 +44,12 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
         List<AcquireRound.Lock> inOrder = locks.entrySet().stream()
                 .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))
                 .toList();
+        inOrder.stream().findFirst().ifPresent(first -> oneLock.requireRoom(first.name()));
         // A closing manager waits until the call has released the locks that it has so far.
         Object runningCall = new Object();
         calls.lifecycle().callStarted(runningCall, () -> {});
         try {
-            return calls.startPhase().run(wait, time -> acquireInOrder(inOrder, time));
+            return calls.firstConnection().run(wait, time -> acquireInOrder(inOrder, time));
         } finally {
             calls.lifecycle().callEnded(runningCall);
         }

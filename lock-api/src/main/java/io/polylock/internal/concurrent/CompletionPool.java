@@ -2,6 +2,7 @@
 package io.polylock.internal.concurrent;
 
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
@@ -13,17 +14,45 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The threads that complete futures, and so run stages of the application. A stage may block, also to wait for another future. So
- * the pool adds a spare thread in each interval in which its oldest task has waited for a whole one. Thread-safe.
+ * Threads that run code of the application, which may block. The pool adds spare threads in each interval in which its oldest task has
+ * waited for a whole one. Thread-safe.
  */
 public final class CompletionPool implements Executor {
 
     private static final Duration INTERVAL = Duration.ofMillis(100);
-    private static final int MOST_SPARE_THREADS = 16;
+
+    /** What the threads run. */
+    public enum Job {
+        /** Gets one thread in each interval, because a busy pool that does not block gains nothing from more. */
+        STAGES(
+                "completion",
+                16,
+                1,
+                "complete futures are busy, so futures miss their deadlines; run stages and bodies of callAsync that block"),
+        /** Doubles its threads, because one outage ends all leases at the same time. */
+        LOSS_ACTIONS(
+                "callback",
+                254,
+                2,
+                "run loss actions are busy, so holders learn late of a loss; run actions that block");
+
+        private final String threadName;
+        private final int mostSpareThreads;
+        private final int growth;
+        private final String warning;
+
+        Job(String threadName, int mostSpareThreads, int growth, String warning) {
+            this.threadName = threadName;
+            this.mostSpareThreads = mostSpareThreads;
+            this.growth = growth;
+            this.warning = warning;
+        }
+    }
 
     /** The thread that removes a task from the queue runs it. */
     private record Task(Runnable action, long sinceNanos) {}
 
+    private final Job job;
     private final LockClock clock;
     private final SharedTimer sharedTimer;
     private final int threads;
@@ -35,23 +64,27 @@ public final class CompletionPool implements Executor {
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
     private final AtomicBoolean warned = new AtomicBoolean();
 
-    public CompletionPool(LockClock clock, LockClock.Workers workers, SharedTimer sharedTimer, int threads) {
+    public CompletionPool(Job job, LockClock clock, LockClock.Workers workers, SharedTimer sharedTimer, int threads) {
+        this.job = job;
         this.clock = clock;
         this.sharedTimer = sharedTimer;
         this.threads = threads;
-        this.pool = ReliableExecutor.of(workers, "completion", threads, sharedTimer);
-        this.sparePool = workers.lane("completion-spare", MOST_SPARE_THREADS);
+        this.pool = ReliableExecutor.of(workers, job.threadName, threads, sharedTimer);
+        this.sparePool = workers.lane(job.threadName + "-spare", job.mostSpareThreads);
     }
 
     @Override
     public void execute(Runnable action) {
         Task task = new Task(action, clock.nanoTime());
         boolean mustWait = unfinished.incrementAndGet() > threads;
+        Runnable start = FullHeap.repeating(() -> {
+            pool.execute(() -> run(task));
+            if (mustWait) {
+                planCheck();
+            }
+        });
         waiting.add(task);
-        pool.execute(() -> run(task));
-        if (mustWait) {
-            planCheck();
-        }
+        start.run();
     }
 
     private void run(Task task) {
@@ -72,7 +105,10 @@ public final class CompletionPool implements Executor {
         if (!checkPlanned.compareAndSet(false, true)) {
             return;
         }
-        if (!BestEffort.isolate(Level.DEBUG, "no timer for stages", () -> sharedTimer.after(INTERVAL, this::check))) {
+        if (!BestEffort.isolate(
+                Level.DEBUG,
+                "no timer for stages",
+                FullHeap.repeating(() -> sharedTimer.after(INTERVAL, this::check)))) {
             checkPlanned.set(false);
         }
     }
@@ -87,14 +123,17 @@ public final class CompletionPool implements Executor {
         if (clock.nanoTime() - oldest.sinceNanos() < INTERVAL.toNanos()) {
             return;
         }
-        if (spareThreads.get() < MOST_SPARE_THREADS) {
-            addSpareThread();
+        if (spareThreads.get() < job.mostSpareThreads) {
+            int present = spareThreads.get();
+            int wanted = Math.min(job.mostSpareThreads, present * job.growth + 1);
+            for (int i = present; i < wanted; i++) {
+                addSpareThread();
+            }
         } else if (warned.compareAndSet(false, true)) {
             SafeLog.log(
                     Level.WARNING,
-                    "all " + (threads + MOST_SPARE_THREADS)
-                            + " threads that complete futures are busy, so futures "
-                            + "miss their deadlines; run stages and bodies of callAsync that block on an executor of the application");
+                    "all " + (threads + job.mostSpareThreads) + " threads that " + job.warning
+                            + " on an executor of the application");
         }
     }
 

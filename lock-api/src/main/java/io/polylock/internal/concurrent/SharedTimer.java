@@ -2,9 +2,8 @@
 package io.polylock.internal.concurrent;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.spi.LockClock;
-import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -20,23 +19,13 @@ public final class SharedTimer {
     private final LockClock.Workers workers;
 
     @GuardedBy("this")
-    private final TreeSet<Task> tasks = new TreeSet<>();
+    private final TreeSet<DueTask> tasks = new TreeSet<>();
 
     @GuardedBy("this")
     private long lastSequence;
 
     @GuardedBy("this")
     private Optional<Alarm> alarm = Optional.empty();
-
-    private record Task(long dueNanos, long sequence, Runnable action) implements Comparable<Task> {
-
-        @Override
-        public int compareTo(Task other) {
-            return dueNanos != other.dueNanos
-                    ? Long.signum(dueNanos - other.dueNanos)
-                    : Long.compare(sequence, other.sequence);
-        }
-    }
 
     private record Alarm(long dueNanos, LockClock.Scheduled scheduled) {}
 
@@ -47,7 +36,7 @@ public final class SharedTimer {
 
     /** Works like {@link LockClock.Workers#after}. If it throws, the task is not scheduled. */
     public synchronized LockClock.Scheduled after(Duration delay, Runnable action) {
-        Task task = new Task(clock.nanoTime() + delay.toNanos(), ++lastSequence, action);
+        DueTask task = new DueTask(clock.nanoTime() + delay.toNanos(), ++lastSequence, action);
         tasks.add(task);
         try {
             setAlarm();
@@ -63,7 +52,7 @@ public final class SharedTimer {
         return tasks.size();
     }
 
-    private synchronized void cancel(Task task) {
+    private synchronized void cancel(DueTask task) {
         tasks.remove(task);
     }
 
@@ -72,13 +61,14 @@ public final class SharedTimer {
         if (tasks.isEmpty()) {
             return;
         }
-        long due = tasks.first().dueNanos;
+        long due = tasks.first().dueNanos();
         Optional<Alarm> previous = alarm;
         if (previous.isPresent() && previous.get().dueNanos - due <= 0) {
             return;
         }
-        alarm = Optional.of(
-                new Alarm(due, workers.after(Duration.ofNanos(due - clock.nanoTime()), () -> runDueTasks(due))));
+        alarm = Optional.of(new Alarm(
+                due,
+                workers.after(Duration.ofNanos(due - clock.nanoTime()), FullHeap.repeating(() -> runDueTasks(due)))));
         previous.ifPresent(replaced -> replaced.scheduled.cancel());
     }
 
@@ -88,15 +78,13 @@ public final class SharedTimer {
             alarm = alarm.filter(current -> current.dueNanos != alarmNanos);
         }
         long now = clock.nanoTime();
-        for (Optional<Task> task = takeDue(now); task.isPresent(); task = takeDue(now)) {
-            BestEffort.isolate(Level.WARNING, "a task of the timer failed", task.get().action);
+        for (Optional<DueTask> task = takeDue(now); task.isPresent(); task = takeDue(now)) {
+            task.get().run();
         }
         setAlarm();
     }
 
-    private synchronized Optional<Task> takeDue(long now) {
-        return tasks.isEmpty() || tasks.first().dueNanos - now > 0
-                ? Optional.empty()
-                : Optional.ofNullable(tasks.pollFirst());
+    private synchronized Optional<DueTask> takeDue(long now) {
+        return DueTask.takeFrom(tasks, now);
     }
 }

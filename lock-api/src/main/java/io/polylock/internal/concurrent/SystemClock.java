@@ -3,15 +3,14 @@ package io.polylock.internal.concurrent;
 
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /** The clocks, timers and threads of the JVM. Thread-safe. */
@@ -62,33 +61,24 @@ public final class SystemClock implements LockClock {
 
     private static final class ThreadWorkers implements Workers {
 
-        private static final long IDLE_SECONDS = 5;
-
-        private final ScheduledThreadPoolExecutor timer;
+        private final TimerThread timer;
         private final DaemonThreadPools daemonThreadPools;
 
         ThreadWorkers(String name) {
             daemonThreadPools = new DaemonThreadPools(name);
-            timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.numbered(name + "-timer"));
-            timer.setRemoveOnCancelPolicy(true);
-            timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-            timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-            timer.allowCoreThreadTimeOut(true);
+            ThreadFactory threads = DaemonThreads.numbered(name + "-timer");
+            timer = new TimerThread(INSTANCE, task -> threads.newThread(SafeLog.withoutBlocking(task)));
         }
 
         @Override
         public Scheduled after(Duration delay, Runnable task) {
-            try {
-                Future<?> scheduled = timer.schedule(task, Checks.saturatedNanos(delay), TimeUnit.NANOSECONDS);
-                return () -> scheduled.cancel(false);
-            } catch (RejectedExecutionException closed) {
-                return () -> {};
-            }
+            return timer.after(delay, task);
         }
 
         @Override
         public Executor lane(String name, int threads) {
-            return daemonThreadPools.open(name, threads);
+            Executor pool = daemonThreadPools.open(name, threads);
+            return name.startsWith("renewal") ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
         }
 
         @Override
@@ -97,9 +87,8 @@ public final class SystemClock implements LockClock {
         }
 
         @Override
-        @SuppressWarnings("ReturnValueIgnored") // Dropped tasks need no cleanup, because records in the store expire.
         public void close() {
-            timer.shutdownNow();
+            timer.close();
             daemonThreadPools.close();
         }
     }

@@ -64,7 +64,8 @@ public record EngineContext(
         SharedTimer timer = new SharedTimer(clock, workers);
         FutureCompleter finisher = new FutureCompleter(clock);
         Executor stepPool = ReliableExecutor.of(workers, "step", threads.asyncSteps(), timer);
-        Executor callbackPool = ReliableExecutor.of(workers, "callback", threads.callbacks(), timer);
+        Executor callbackPool =
+                new CompletionPool(CompletionPool.Job.LOSS_ACTIONS, clock, workers, timer, threads.callbacks());
         WarningLog warnings = new WarningLog("the store", clock, workers, callbackPool);
 
         // A blocking backend has a thread for each place of the acquire requests, the releases and the undos.
@@ -95,7 +96,7 @@ public record EngineContext(
                 stepPool,
                 workers.lane("subscription", threads.subscriptions()),
                 callbackPool,
-                finisher.on(new CompletionPool(clock, workers, timer, threads.callbacks())),
+                finisher.on(new CompletionPool(CompletionPool.Job.STAGES, clock, workers, timer, threads.callbacks())),
                 finisher,
                 new RequestSender(store, Optional.empty()),
                 sender,

@@ -12,6 +12,7 @@ import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseState.Phase;
 import io.polylock.internal.request.RequestSender;
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,6 +48,7 @@ public final class ActiveLease {
     }
 
     private static final AtomicLong LAST_ID = new AtomicLong();
+    private static final int STEPS_BEFORE_ACTIONS = 2;
 
     private final long id = LAST_ID.incrementAndGet();
     private final Slot slot;
@@ -57,6 +60,7 @@ public final class ActiveLease {
     private final RequestPermit requestPermit;
     private final EngineContext context;
     private final boolean exclusive;
+    private final AtomicBoolean isOvertaken = new AtomicBoolean();
     private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
@@ -149,6 +153,15 @@ public final class ActiveLease {
                 () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
     }
 
+    /** The timer reports the end of a lease that the wall clock has overtaken, because the caller may hold monitors. */
+    Duration remaining() {
+        Duration remaining = state.remaining();
+        if (remaining.isZero() && state.wasCutShort() && !isOvertaken.getAndSet(true)) {
+            scheduleExpiry();
+        }
+        return remaining;
+    }
+
     void loseIfExpired() {
         report(state.loseIfExpired());
     }
@@ -183,7 +196,9 @@ public final class ActiveLease {
     boolean renewed(Validity validity) {
         context.warnings().answered();
         LeaseState.Renewal renewal = state.renewed(validity);
-        report(renewal.loss());
+        if (renewal.phase() == Phase.LOST) {
+            loseIfExpired();
+        }
         if (renewal.phase() == Phase.HELD) {
             eventPublisher.renewed(slot.lockName(), renewal.marginNanos(), renewal.ttl(), id);
         } else if (renewal.phase() == Phase.LOST && !state.mayStillBeUsed()) {
@@ -211,16 +226,30 @@ public final class ActiveLease {
         report(state.lose(cause));
     }
 
+    /** After a full heap it continues with the step that has failed, because the state returns a loss only once. */
     private void report(Optional<LeaseState.Loss> loss) {
-        if (loss.isEmpty()) {
-            return;
+        for (int step = 0; loss.isPresent() && step <= loss.get().actions().size() + STEPS_BEFORE_ACTIONS; ) {
+            try {
+                reportStep(loss.get(), step);
+                step++;
+            } catch (OutOfMemoryError e) {
+                FullHeap.pauseOrThrow(e);
+            }
         }
-        LossCause cause = loss.get().cause();
-        // The event comes first, because a closing manager ends the threads of its listeners after the last lease.
-        eventPublisher.lost(slot.lockName(), cause, loss.get().heldNanos(), id);
-        releaser.leaseEnded(this);
-        loss.get().actions().forEach(action -> runLossAction(action, cause));
-        context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
+    }
+
+    private void reportStep(LeaseState.Loss loss, int step) {
+        LossCause cause = loss.cause();
+        if (step == 0) {
+            // The event comes first, because a closing manager ends the threads of its listeners after the last lease.
+            eventPublisher.lost(slot.lockName(), cause, loss.heldNanos(), id);
+        } else if (step == 1) {
+            releaser.leaseEnded(this);
+        } else if (step < loss.actions().size() + STEPS_BEFORE_ACTIONS) {
+            runLossAction(loss.actions().get(step - STEPS_BEFORE_ACTIONS), cause);
+        } else {
+            context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
+        }
     }
 
     void onLost(Consumer<? super LossCause> action) {

@@ -68,7 +68,7 @@ public final class LeaseHandle implements Lease {
 
     @Override
     public Duration remaining() {
-        return lease.state().remaining();
+        return lease.remaining();
     }
 
     @Override
@@ -103,10 +103,7 @@ public final class LeaseHandle implements Lease {
         lease.bindTo(thread);
     }
 
-    /**
-     * Returns whether the lease has ended for good. After the machine slept, a lease is neither held nor lost until the
-     * store has renewed it.
-     */
+    /** Returns whether the lease has ended. Unlike {@link #isHeld}, it leaves a step of the wall clock to the next renewal. */
     public boolean isLost() {
         return lease.state().phase() != LeaseState.Phase.HELD || lease.state().remainingNanos() <= 0;
     }

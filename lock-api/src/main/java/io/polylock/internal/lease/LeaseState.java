@@ -39,12 +39,12 @@ public final class LeaseState {
     /**
      * The effect of a renewal that the store has confirmed.
      *
-     * @param phase the phase of the lease afterwards
+     * @param phase the phase of the lease afterwards; LOST also if the loss is not reported yet
      * @param ttl the TTL of the request before the renewal
      * @param marginNanos the validity that was left before the renewal
-     * @param loss present if the renewal came too late and the loss must be reported
+     *
      */
-    record Renewal(Phase phase, Duration ttl, long marginNanos, Optional<Loss> loss) {}
+    record Renewal(Phase phase, Duration ttl, long marginNanos) {}
 
     private final LockClock clock;
     private final long startNanos;
@@ -63,6 +63,10 @@ public final class LeaseState {
 
     @GuardedBy("this")
     private boolean renewalUnanswered;
+
+    /** The holder has seen that the wall clock ended the validity. That is final, even if the clock goes back. */
+    @GuardedBy("this")
+    private boolean wasCutShort;
 
     @GuardedBy("this")
     private final List<Consumer<? super LossCause>> lossActions = new ArrayList<>();
@@ -117,11 +121,19 @@ public final class LeaseState {
         }
     }
 
-    /** The time for which the holder may rely on the lease, also if the machine slept. */
+    /** The time for which the holder may rely on the lease, also if the machine slept. After zero it stays zero. */
     public synchronized Duration remaining() {
-        return phase != Phase.HELD || validity.machineSlept(clock)
-                ? Duration.ZERO
-                : Duration.ofNanos(Math.max(0, remainingNanos() - validity.unseenNanos(clock)));
+        long nanos = phase == Phase.HELD ? remainingNanos() : 0;
+        if (nanos <= 0) {
+            return Duration.ZERO;
+        }
+        Duration byBothClocks = remainingValidity();
+        wasCutShort = byBothClocks.isZero();
+        return Durations.min(Duration.ofNanos(nanos), byBothClocks);
+    }
+
+    synchronized boolean wasCutShort() {
+        return wasCutShort;
     }
 
     /** The time for which the store certainly keeps the lock, which may be beyond the maximum hold. */
@@ -129,10 +141,10 @@ public final class LeaseState {
         return Duration.ofNanos(Math.max(0, validity.remainingNanos(clock.nanoTime()) - validity.unseenNanos(clock)));
     }
 
-    /** The time until the holder must stop, by the monotonic clock alone. */
+    /** The time until the holder must stop. It does not read the wall clock. */
     synchronized long remainingNanos() {
         long now = clock.nanoTime();
-        return Math.min(validity.remainingNanos(now), remainingHoldNanos(now));
+        return wasCutShort ? 0 : Math.min(validity.remainingNanos(now), remainingHoldNanos(now));
     }
 
     private synchronized long remainingHoldNanos(long now) {
@@ -207,20 +219,20 @@ public final class LeaseState {
      * must not be held again. Ignores a late answer if the store has confirmed a later request.
      */
     synchronized Renewal renewed(Validity newValidity) {
-        Optional<Loss> loss = loseIfExpired();
+        Phase next = phase == Phase.HELD && causeIfExpired().isPresent() ? Phase.LOST : phase;
         Duration ttl = Duration.ofNanos(validity.lengthNanos() + validity.driftNanos());
         long marginNanos = remainingValidity().toNanos();
-        if (phase != Phase.LOST && newValidity.startNanos() - validity.startNanos() >= 0) {
+        if (next != Phase.LOST && newValidity.startNanos() - validity.startNanos() >= 0) {
             validity = newValidity;
             renewalUnanswered = false;
         }
-        return new Renewal(phase, ttl, marginNanos, loss);
+        return new Renewal(next, ttl, marginNanos);
     }
 
     /** Ends a lease that is held, because its holder releases it. */
     synchronized void end() {
         if (phase == Phase.HELD) {
-            endAs(Phase.ENDED);
+            endAs(Phase.ENDED, clock.nanoTime() - startNanos);
         }
     }
 
@@ -229,23 +241,24 @@ public final class LeaseState {
         if (phase != Phase.HELD) {
             return Optional.empty();
         }
-        List<Consumer<? super LossCause>> actions = List.copyOf(lossActions);
-        endAs(Phase.LOST);
+        // Allocates first, so that a full heap cannot leave a loss that is never reported.
+        Optional<Loss> loss = Optional.of(new Loss(cause, clock.nanoTime() - startNanos, List.copyOf(lossActions)));
         lossCause = Optional.of(cause);
-        return Optional.of(new Loss(cause, heldNanos, actions));
+        endAs(Phase.LOST, loss.get().heldNanos());
+        return loss;
     }
 
     synchronized Optional<Loss> loseIfExpired() {
         return causeIfExpired().flatMap(this::lose);
     }
 
-    /** The cause of the loss if the lease has ended by the monotonic clock; otherwise empty. */
+    /** The cause of the loss if the lease has ended; otherwise empty. */
     private synchronized Optional<LossCause> causeIfExpired() {
         long now = clock.nanoTime();
         if (remainingHoldNanos(now) <= 0) {
             return Optional.of(LossCause.MAX_HOLD);
         }
-        if (validity.remainingNanos(now) <= 0) {
+        if (wasCutShort || validity.remainingNanos(now) <= 0) {
             return Optional.of(renewalUnanswered ? LossCause.UNREACHABLE : LossCause.EXPIRED);
         }
         return Optional.empty();
@@ -253,17 +266,16 @@ public final class LeaseState {
 
     /** Marks the lease as lost, because a renewal did not find it in the store. A later release has nothing to do. */
     synchronized Optional<Loss> loseAsNotFound(Ownership found) {
-        Optional<Loss> loss = lose(causeOf(found));
-        if (phase == Phase.LOST) {
+        if (phase != Phase.ENDED) {
             releaseOutcome = Optional.of(ReleaseOutcome.NOT_HELD);
         }
-        return loss;
+        return lose(causeOf(found));
     }
 
-    private synchronized void endAs(Phase finalPhase) {
+    private synchronized void endAs(Phase finalPhase, long nanos) {
         phase = finalPhase;
         lossActions.clear();
-        heldNanos = clock.nanoTime() - startNanos;
+        heldNanos = nanos;
         expiryCheck.cancel();
         nextRenewal.cancel();
     }
@@ -330,6 +342,6 @@ public final class LeaseState {
         if (found == Ownership.OTHER_OWNER) {
             return LossCause.TAKEN;
         }
-        return remainingNanos() <= 0 || validity.machineSlept(clock) ? LossCause.EXPIRED : LossCause.REVOKED;
+        return remainingNanos() <= 0 || remainingValidity().isZero() ? LossCause.EXPIRED : LossCause.REVOKED;
     }
 }

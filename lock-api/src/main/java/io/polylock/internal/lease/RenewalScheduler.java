@@ -9,6 +9,7 @@ import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseRenewer.TimeLimit;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
@@ -20,7 +21,6 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
@@ -109,9 +109,8 @@ public final class RenewalScheduler {
             Executor threads, TimeLimit timeLimit, int maxBatch, BlockingQueue<ActiveLease> waiting) {
 
         /** Removes the leases of one request. Returns none if earlier threads have taken all. */
-        List<ActiveLease> take() {
-            List<ActiveLease> taken = new ArrayList<>();
-            waiting.drainTo(taken, maxBatch);
+        List<ActiveLease> takeInto(List<ActiveLease> taken) {
+            waiting.drainTo(taken, maxBatch - taken.size());
             return taken;
         }
     }
@@ -168,7 +167,8 @@ public final class RenewalScheduler {
     }
 
     private Set<ActiveLease> newBatch(BatchKey key) {
-        context.sharedTimer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key));
+        List<ActiveLease> taken = new ArrayList<>(); // outlasts a run that meets a full heap
+        context.sharedTimer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key, taken));
         return new LinkedHashSet<>();
     }
 
@@ -181,9 +181,8 @@ public final class RenewalScheduler {
         return batches.size();
     }
 
-    private void startBatch(BatchKey key) {
-
-        List<ActiveLease> leasesByLock = takeBatch(key);
+    private void startBatch(BatchKey key, List<ActiveLease> leasesByLock) {
+        takeBatch(key, leasesByLock);
         if (key.mode == LockMode.READ) {
             // The readers of a lock go into the same request, which then rewrites their group once.
             leasesByLock.sort(
@@ -216,22 +215,25 @@ public final class RenewalScheduler {
         });
     }
 
-    private synchronized List<ActiveLease> takeBatch(BatchKey key) {
-        Set<ActiveLease> batch = Optional.ofNullable(batches.remove(key)).orElseThrow();
-        List<ActiveLease> leases = new ArrayList<>(batch);
-        batch.clear(); // Each lease refers to the set, and must not keep the other leases in memory.
-        return leases;
+    private synchronized void takeBatch(BatchKey key, List<ActiveLease> taken) {
+        Set<ActiveLease> batch = batches.get(key);
+        if (batch != null) {
+            taken.addAll(batch);
+            batches.remove(key);
+            batch.clear(); // Each lease refers to the set, and must not keep the other leases in memory.
+        }
     }
 
     private void startRequests(RenewalQueue queue, List<ActiveLease> leases) {
         queue.waiting().addAll(leases);
         for (int left = leases.size(); left > 0; left -= queue.maxBatch()) {
             try {
-                queue.threads().execute(() -> renew(queue.take(), queue));
+                List<ActiveLease> taken = new ArrayList<>();
+                queue.threads().execute(FullHeap.repeating(() -> renew(queue.takeInto(taken), queue)));
             } catch (RejectedExecutionException managerClosed) {
                 SafeLog.log(Level.DEBUG, "leases are not renewed, because the manager is closed");
             } catch (RuntimeException | Error noThread) {
-                List<ActiveLease> unsent = queue.take();
+                List<ActiveLease> unsent = queue.takeInto(new ArrayList<>());
                 stopAwaiting(unsent, queue);
                 scheduleRetries(unsent, queue.maxBatch());
             }
@@ -285,7 +287,7 @@ public final class RenewalScheduler {
                                 "the lease on lock '" + lease.slot().lockName()
                                         + "' is not renewed any more, because the"
                                         + " application has no reference to it; close every lease, and unlock a Lock"
-                                        + " before its thread ends");
+                                        + " before its thread ends; to hold a lock for ever, keep its lease in a field, or use DistributedLock.lead");
             } else if (usual > 0) {
                 schedule(lease); // another request has renewed it meanwhile
             }
@@ -325,8 +327,9 @@ public final class RenewalScheduler {
         return failure.outcome() == Outcome.UNKNOWN ? Math.max(1, size / SPLIT) : maxBatch;
     }
 
-    /** Leaves out the leases that another request has renewed meanwhile. */
+    /** A lease that was renewed all the same gets its usual time. */
     private void repeat(List<ActiveLease> failed, int maxBatch, Throwable failure) {
+        failed.stream().filter(lease -> !isDue(lease)).forEach(this::schedule);
         List<ActiveLease> leases = failed.stream().filter(this::isDue).toList();
         if (leases.isEmpty()) {
             return;

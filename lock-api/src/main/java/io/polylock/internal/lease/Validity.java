@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * The time for which a holder may rely on a grant or a renewal: the TTL minus the drift, counted on the monotonic clock
- * from before the request was sent. It ends early if the wall clock advanced further than the monotonic clock, because
+ * from before the request was sent. It is shorter by the time that only the wall clock has counted, because
  * the monotonic clock may stop while the machine sleeps.
  *
  * <p>Source: <a href="https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Redlock</a>, step 3.
@@ -29,11 +29,6 @@ public record Validity(long startNanos, long startMicros, long lengthNanos, long
         return lengthNanos - (nowNanos - startNanos);
     }
 
-    /** Returns whether the wall clock is ahead of the monotonic clock by more than the drift. */
-    boolean machineSlept(LockClock clock) {
-        return wallClockLeadMicros(clock) > driftNanos / 1_000;
-    }
-
     /**
      * The time that only the wall clock counted. It shortens the validity even if it is less than the drift, because
      * the drift is needed for the different rates of the clocks.
@@ -41,7 +36,7 @@ public record Validity(long startNanos, long startMicros, long lengthNanos, long
     long unseenNanos(LockClock clock) {
         // Rounding to microseconds makes two equal readings differ by up to 1.
         long lead = wallClockLeadMicros(clock) - 1;
-        return Math.max(0, lead) * 1_000;
+        return Math.max(0, Math.min(lead, Long.MAX_VALUE / 2_000)) * 1_000;
     }
 
     private long wallClockLeadMicros(LockClock clock) {

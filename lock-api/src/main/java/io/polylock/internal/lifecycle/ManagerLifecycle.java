@@ -2,9 +2,11 @@
 package io.polylock.internal.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.LockBackendException;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.lease.ActiveLease;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,6 +30,7 @@ public final class ManagerLifecycle {
     private static final long CHECK_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
 
     private final LockClock clock;
+    private final int maxCalls;
     private final LockClock.Pause closerPause;
 
     @GuardedBy("this")
@@ -43,7 +46,8 @@ public final class ManagerLifecycle {
     @GuardedBy("this")
     private boolean closing;
 
-    public ManagerLifecycle(LockClock clock) {
+    public ManagerLifecycle(LockClock clock, int maxCalls) {
+        this.maxCalls = maxCalls;
         this.clock = clock;
         this.closerPause = clock.newPause();
     }
@@ -56,6 +60,20 @@ public final class ManagerLifecycle {
     public synchronized void callStarted(Object call, Runnable onClose) {
         requireOpen();
         calls.put(call, onClose);
+    }
+
+    /** Throws {@link LockBackendException} if too many calls wait already. */
+    public void requireRoom(LockName name) {
+        if (runningCalls() >= maxCalls) {
+            throw new LockBackendException(
+                    LockBackendException.Outcome.NOT_APPLIED,
+                    "lock '" + name + "' was not requested, because " + maxCalls
+                            + " calls of this manager wait already; start fewer calls at a time, or raise ManagerOptions.withMaxWaitingCalls and the heap");
+        }
+    }
+
+    private synchronized int runningCalls() {
+        return calls.size();
     }
 
     public synchronized void callEnded(Object call) {

@@ -31,7 +31,7 @@ public final class BestEffort {
         try {
             task.run();
             return true;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             SafeLog.log(level, message, e);
             return false;
         }

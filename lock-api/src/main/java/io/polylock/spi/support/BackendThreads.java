@@ -2,6 +2,7 @@
 package io.polylock.spi.support;
 
 import io.polylock.internal.concurrent.SharedTimer;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
@@ -89,7 +90,7 @@ public final class BackendThreads implements AutoCloseable {
     /**
      * Schedules a task on the timer, which drops it at {@link #close}.
      *
-     * @param task must not block
+     * @param task must not block. It starts again if it fails because the heap is full
      * @return empty if the task will not run
      */
     public Optional<Scheduled> after(Duration delay, Runnable task) {
@@ -107,7 +108,7 @@ public final class BackendThreads implements AutoCloseable {
     public Optional<Scheduled> after(Duration delay, Executor pool, Runnable task) {
         return after(delay, () -> {
             try {
-                pool.execute(task);
+                pool.execute(FullHeap.repeating(task));
             } catch (RejectedExecutionException closedOrNoThread) {
                 after(RETRY_DELAY, pool, task);
             }
@@ -191,10 +192,14 @@ public final class BackendThreads implements AutoCloseable {
     }
 
     private Optional<Scheduled> schedule(Duration delay, Runnable task) {
-        try {
-            return Optional.of(timer.after(delay, task));
-        } catch (OutOfMemoryError noThread) {
-            return Optional.empty();
+        while (true) {
+            try {
+                return Optional.of(timer.after(delay, task));
+            } catch (OutOfMemoryError e) {
+                if (!FullHeap.pauseAfter(e)) {
+                    return Optional.empty();
+                }
+            }
         }
     }
 

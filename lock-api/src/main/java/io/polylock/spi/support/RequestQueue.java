@@ -4,6 +4,7 @@ package io.polylock.spi.support;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.QueueOrder;
+import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -270,8 +271,8 @@ public final class RequestQueue<C, R> {
             senders++;
         }
         try {
-            pool.senderThreads.execute(this::sendUntilEmpty);
-        } catch (RejectedExecutionException closedOrNoThread) {
+            pool.senderThreads.execute(SafeLog.withoutBlocking(this::sendUntilEmpty));
+        } catch (RejectedExecutionException | OutOfMemoryError closedOrNoThread) {
             senderFailed(closedOrNoThread);
         }
     }
@@ -355,9 +356,10 @@ public final class RequestQueue<C, R> {
 
     /** Ends the requests outside the monitor, because their futures run code of the manager. */
     private void senderFailed(Throwable cause) {
-        List<BatchedRequest<C, R>> stranded = new ArrayList<>();
+        List<BatchedRequest<C, R>> stranded;
         synchronized (this) {
-            senders--;
+            senders--; // before any allocation, because the heap may be full
+            stranded = new ArrayList<>();
             while (senders == 0 && !waiting.isEmpty()) {
                 stranded.add(waiting.remove());
             }

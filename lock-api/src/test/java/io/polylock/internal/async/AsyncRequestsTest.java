@@ -45,7 +45,9 @@ class AsyncRequestsTest {
 
     private LockManager open(LockBackend on) {
         return LockManager.of(
-                on, new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of()));
+                on,
+                new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of())
+                        .withConnectWithin(Duration.ZERO));
     }
 
     @AfterEach

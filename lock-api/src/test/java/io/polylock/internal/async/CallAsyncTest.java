@@ -209,7 +209,7 @@ class CallAsyncTest {
     @Test
     void theWorkDoesNotStartIfTheMachineSleptAfterTheGrant() {
         assertThatWorkDoesNotStart(
-                engineFixture.lock.withTtl(HOUR.multipliedBy(2)).withoutRenewal(), HOUR);
+                engineFixture.lock.withTtl(HOUR.multipliedBy(2)).withoutRenewal(), HOUR.multipliedBy(3));
     }
 
     private void assertThatWorkDoesNotStart(DistributedLock lock, Duration sleep) {

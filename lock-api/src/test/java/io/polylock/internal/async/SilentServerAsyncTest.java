@@ -41,7 +41,8 @@ class SilentServerAsyncTest {
             DelegatingBackend.withFeature(store, Sharding.class, name -> topology.serverOf(name)), fixture.clock);
     private final LockManager manager = LockManager.of(
             backend,
-            new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, fixture.clock, List.of()));
+            new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, fixture.clock, List.of())
+                    .withConnectWithin(Duration.ZERO));
 
     @BeforeEach
     void silence() {

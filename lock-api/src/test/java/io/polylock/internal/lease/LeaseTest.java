@@ -277,7 +277,8 @@ class LeaseTest {
     @Test
     void aLeaseIsNotHeldAfterTheMachineWasSuspended() {
         Lease lease = engineFixture.acquire(engineFixture.lock.withoutRenewal());
-        engineFixture.clock.moveWallClock(Duration.ofMillis(303));
+        engineFixture.clock.moveWallClock(EngineFixture.TTL);
+
         assertThat(lease.isHeld()).isFalse();
         assertThat(lease.remaining()).isZero();
     }

@@ -50,7 +50,7 @@ class ValidityTest {
         VirtualClock clock = new VirtualClock();
         Validity validity = Validity.startingNow(clock, Duration.ofSeconds(30), EngineSettings.DEFAULTS);
         clock.moveWallClock(Duration.ofMillis(300));
-        assertThat(validity.machineSlept(clock)).isFalse();
+        assertThat(validity.unseenNanos(clock)).isLessThanOrEqualTo(validity.driftNanos());
         assertThat(Duration.ofNanos(validity.unseenNanos(clock)))
                 .isBetween(Duration.ofMillis(300).minusNanos(1_000), Duration.ofMillis(300));
         clock.moveWallClock(Duration.ofHours(-1));
@@ -61,17 +61,17 @@ class ValidityTest {
     void aWallClockThatIsAheadByMoreThanTheDriftMeansASuspension() {
         Validity validity = Validity.startingNow(clock, Duration.ofSeconds(30), EngineSettings.DEFAULTS);
         clock.moveWallClock(Duration.ofMillis(302));
-        assertThat(validity.machineSlept(clock)).isFalse();
+        assertThat(validity.unseenNanos(clock)).isLessThanOrEqualTo(validity.driftNanos());
         clock.moveWallClock(Duration.ofNanos(1_000));
-        assertThat(validity.machineSlept(clock)).isTrue();
+        assertThat(validity.unseenNanos(clock)).isGreaterThanOrEqualTo(validity.driftNanos());
     }
 
     @Test
     void aWallClockThatJumpsByAThousandYearsMeansASuspension() {
         Validity validity = new Validity(0, 0, 100, 1);
         long thousandYears = Duration.ofDays(365_000).toSeconds() * 1_000_000;
-        assertThat(validity.machineSlept(new Readings(() -> 0, () -> thousandYears)))
-                .isTrue();
+        assertThat(validity.unseenNanos(new Readings(() -> 0, () -> thousandYears)))
+                .isGreaterThanOrEqualTo(validity.driftNanos());
     }
 
     @Test
@@ -79,7 +79,7 @@ class ValidityTest {
         Validity validity = Validity.startingNow(clock, Duration.ofSeconds(30), EngineSettings.DEFAULTS);
         LockClock readByASlowThread =
                 new Readings(() -> thenPause(clock.nanoTime()), () -> thenPause(clock.epochMicros()));
-        assertThat(validity.machineSlept(readByASlowThread)).isFalse();
+        assertThat(validity.unseenNanos(readByASlowThread)).isLessThanOrEqualTo(validity.driftNanos());
     }
 
     private long thenPause(long reading) {

@@ -17,7 +17,6 @@ final class LeaseWatch {
     private final Lease lease;
 
     private final CompletableFuture<LossCause> lost = new CompletableFuture<>();
-    private long endNanos = System.nanoTime();
 
     LeaseWatch(Lease lease) {
         this.lease = lease;
@@ -25,21 +24,9 @@ final class LeaseWatch {
         lease.onLost(lost::complete);
     }
 
-    /**
-     * Returns how long the lease lasts if it is not renewed. After a step of the wall clock the lease reports zero until
-     * its next renewal, because the machine may have slept. That alone does not end a command: the end that was known
-     * before counts until the store has answered.
-     */
+    /** Returns how long the lease lasts if it is not renewed. */
     Duration remaining() {
-        if (lost.isDone()) {
-            return Duration.ZERO;
-        }
-        long now = System.nanoTime();
-        Duration remaining = lease.remaining();
-        if (!remaining.isZero()) {
-            endNanos = now + remaining.toNanos();
-        }
-        return Duration.ofNanos(Math.max(0, endNanos - now));
+        return lease.remaining();
     }
 
     /** The cause of a loss, for persons; empty if the lease is not lost. */

@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.Backoff;
 import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
@@ -150,7 +151,7 @@ final class NotificationListener implements AutoCloseable {
             throw new IllegalStateException("the connection for release signals is closed");
         }
         if (!isRunning) {
-            source.threads().pool("signals").execute(this::run);
+            source.threads().pool("signals").execute(FullHeap.repeating(this::run));
             isRunning = true;
         }
         return waiterId;

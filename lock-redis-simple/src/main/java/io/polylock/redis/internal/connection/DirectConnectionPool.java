@@ -103,12 +103,15 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public void release(RedisConnection connection) {
-        keep(new Idle((DirectConnection) connection, Deadline.in(LONG_IDLE), Deadline.in(LONGEST_IDLE)));
-        Idle oldest = idle.peekLast();
-        if (oldest != null && oldest.isTooOld() && take(oldest)) {
-            oldest.connection.abort();
+        try {
+            keep(new Idle((DirectConnection) connection, Deadline.in(LONG_IDLE), Deadline.in(LONGEST_IDLE)));
+            Idle oldest = idle.peekLast();
+            if (oldest != null && oldest.isTooOld() && take(oldest)) {
+                oldest.connection.abort();
+            }
+        } finally {
+            permits.release();
         }
-        permits.release();
     }
 
     /**
@@ -117,9 +120,12 @@ public final class DirectConnectionPool implements ConnectionPool {
      */
     @Override
     public void discard(RedisConnection connection) {
-        connection.abort();
-        closeIdle(Idle::isLongIdle);
-        permits.release();
+        try {
+            connection.abort();
+            closeIdle(Idle::isLongIdle);
+        } finally {
+            permits.release();
+        }
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
@@ -38,7 +39,7 @@ public final class Polling implements AutoCloseable {
     /** Starts the queries, unless they are running. If no thread can be started, a later call tries again. */
     public void start() {
         if (!started.get() && started.compareAndSet(false, true)) {
-            started.set(threads.tryExecute(job, this::repeat));
+            started.set(threads.tryExecute(job, FullHeap.repeating(this::repeat)));
         }
     }
 

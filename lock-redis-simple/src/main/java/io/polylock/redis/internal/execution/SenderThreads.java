@@ -2,10 +2,12 @@
 package io.polylock.redis.internal.execution;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,7 @@ final class SenderThreads implements Executor, AutoCloseable {
 
     private static final Duration KEEP_FURTHER_ALIVE = Duration.ofSeconds(1);
     private static final String JOB = "sender";
+    private static final Runnable END = () -> {};
 
     private final BackendThreads threads;
 
@@ -50,6 +53,9 @@ final class SenderThreads implements Executor, AutoCloseable {
     /** Starts threads outside the monitor, so that other callers do not wait for that. */
     @Override
     public void execute(Runnable sender) {
+        // Allocated first, because a full heap must not interrupt the start of a sender that is queued.
+
+        Runnable startLater = FullHeap.repeating(() -> threads.after(Duration.ZERO, this::startFurther));
         synchronized (this) {
             if (closed) {
                 throw new RejectedExecutionException("the connections are closed");
@@ -61,12 +67,20 @@ final class SenderThreads implements Executor, AutoCloseable {
             waiting.add(sender);
         }
         if (hasFirst.getAndSet(true)) {
-            threads.after(Duration.ZERO, this::startFurther);
-        } else if (!threads.tryExecute(JOB, this::serveAsFirst)) {
+            startLater.run();
+        } else if (!tryStartFirst()) {
             hasFirst.set(false);
             if (waiting.remove(sender)) {
                 throw new RejectedExecutionException("the backend is closed, or the JVM cannot start a thread");
             }
+        }
+    }
+
+    private boolean tryStartFirst() {
+        try {
+            return threads.tryExecute(JOB, FullHeap.repeating(this::serveAsFirst));
+        } catch (OutOfMemoryError e) {
+            return false;
         }
     }
 
@@ -82,7 +96,7 @@ final class SenderThreads implements Executor, AutoCloseable {
     /** If no thread starts, the first one runs the sender when it is free. */
     private void startFurther() {
         if (!waiting.isEmpty()) {
-            threads.tryExecute(JOB, () -> serve(KEEP_FURTHER_ALIVE));
+            threads.tryExecute(JOB, FullHeap.repeating(() -> serve(KEEP_FURTHER_ALIVE)));
         }
     }
 
@@ -95,28 +109,31 @@ final class SenderThreads implements Executor, AutoCloseable {
     }
 
     private void serve(Duration keepAlive) {
-        for (Optional<Runnable> sender = next(keepAlive); sender.isPresent(); sender = next(keepAlive)) {
-            sender.get().run();
+        for (Runnable sender = next(keepAlive); sender != END; sender = next(keepAlive)) {
+            sender.run();
         }
     }
 
-    /** Returns empty if the thread must end. */
+    /** Allocates nothing once it has taken a sender, because the queue counts that as running. */
     @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
-    private Optional<Runnable> next(Duration keepAlive) {
+    private Runnable next(Duration keepAlive) {
         CompletableFuture<Runnable> sender = new CompletableFuture<>();
+        Runnable wait = FullHeap.repeating(() -> {
+            // the timer keeps its thread while it has a task
+            Optional<Scheduled> keepsTimer = threads.after(keepAlive, () -> {});
+            threads.await(sender, keepAlive);
+            keepsTimer.ifPresent(Scheduled::cancel);
+        });
         synchronized (this) {
-            Optional<Runnable> first = Optional.ofNullable(waiting.poll());
-            if (closed || first.isPresent()) {
+            Runnable first = Objects.requireNonNullElse(waiting.poll(), END);
+            if (closed || first != END) {
                 return first;
             }
             idle.add(sender);
         }
-        // the timer keeps its thread while it has a task
-        Optional<Scheduled> keepsTimer = threads.after(keepAlive, () -> {});
-        threads.await(sender, keepAlive);
-        keepsTimer.ifPresent(Scheduled::cancel);
+        wait.run();
         synchronized (this) {
-            return idle.remove(sender) ? Optional.empty() : Optional.of(sender.join());
+            return idle.remove(sender) ? END : sender.join();
         }
     }
 }

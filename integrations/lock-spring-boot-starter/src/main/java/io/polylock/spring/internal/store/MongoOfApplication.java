@@ -35,6 +35,8 @@ public final class MongoOfApplication {
             "org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails";
     private static final String PREFIX = type(DETAILS_OF_BOOT_3).isPresent() ? "spring.data.mongodb" : "spring.mongodb";
     private static final int DEFAULT_POOL_SIZE = 100;
+
+    private static final long DEFAULT_CONNECT_MILLIS = 10_000;
     private static final String NAME_THE_DATABASE =
             "set polylock.url to the URL of one database, or declare a LockManager bean on MongoLockBackend.of(database)";
 
@@ -85,11 +87,14 @@ public final class MongoOfApplication {
         if (!(application instanceof MongoClientImpl original)) {
             return connections.share(MongoClient.class, application, "what MongoClients.create returns");
         }
+        long connectMillis = original.getSettings().getSocketSettings().getConnectTimeout(TimeUnit.MILLISECONDS);
         int size = connections.poolSize(DEFAULT_POOL_SIZE) + 1;
         MongoClientSettings settings = MongoClientSettings.builder(original.getSettings())
                 .applyToConnectionPoolSettings(
                         pool -> pool.minSize(1).maxSize(size).maxWaitTime(2, TimeUnit.SECONDS))
-                .applyToSocketSettings(socket -> socket.readTimeout(2, TimeUnit.SECONDS))
+                .applyToSocketSettings(socket -> socket.readTimeout(2, TimeUnit.SECONDS)
+                        .connectTimeout(
+                                connectMillis == DEFAULT_CONNECT_MILLIS ? 2_000 : connectMillis, TimeUnit.MILLISECONDS))
                 .build();
         return connections.own(MongoClients.create(settings), MongoClient::close);
     }

@@ -39,6 +39,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     of its database, so that it cannot lose an update. Needs lock-jdbc.
  * @param fenceTable Table of the fence, with or without a schema. Applications that keep their locks apart, for example by
  *     polylock.key-prefix, need a table each.
+ * @param connectWithin Time for the first connection to the store, during which calls may outlast their wait.
+ * @param maxWaitingCalls Number of waiting calls beyond which a further one fails at once. With 0, it depends on the size of the heap.
  */
 @ConfigurationProperties("polylock")
 public record PolylockProperties(
@@ -59,7 +61,9 @@ public record PolylockProperties(
         @DefaultValue("1h") Duration retention,
         @DefaultValue("warn") Reaction staleData,
         @DefaultValue("false") boolean fence,
-        @DefaultValue("polylock_fence") String fenceTable) {
+        @DefaultValue("polylock_fence") String fenceTable,
+        @DefaultValue("30s") Duration connectWithin,
+        @DefaultValue("0") int maxWaitingCalls) {
 
     /** The values of the property {@code polylock.stale-data}. */
     public enum Reaction {
@@ -83,7 +87,13 @@ public record PolylockProperties(
     public ManagerOptions managerOptions(List<LockListener> listeners) {
         ManagerOptions defaults = ManagerOptions.DEFAULTS;
         return new ManagerOptions(
-                label.isBlank() ? defaults.label() : label, answerWithin, closeGrace, defaults.clock(), listeners);
+                label.isBlank() ? defaults.label() : label,
+                answerWithin,
+                closeGrace,
+                defaults.clock(),
+                listeners,
+                connectWithin,
+                maxWaitingCalls == 0 ? defaults.maxWaitingCalls() : maxWaitingCalls);
     }
 
     /** Adds the properties of the store to a URL. A default is left out, so that the URL may have the option itself. */

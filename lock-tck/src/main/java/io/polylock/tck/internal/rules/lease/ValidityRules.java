@@ -182,27 +182,27 @@ public abstract class ValidityRules extends RuleGroup {
 
     @Test
     @DisplayName(
-            "HON-6 MUST NOT report a lease as held after the machine was suspended, until a renewal has confirmed the lease")
-    void hon6_confirmsTheLeaseAfterASuspension() throws Exception {
-        FaultyBackend backend = environment().faultyBackend();
-        Duration ttl = time().renewedTtl();
-        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+            "HON-6 MUST shorten the validity by a step of the wall clock ahead, and MUST report the loss of a lease that it has once reported as not held")
+    void hon6_aStepOfTheWallClockShortensTheValidity() throws Exception {
+        Lease lease = environment()
+                .lockWithoutRenewal(environment().manager(), environment().newLockName(), TestTime.LONG_TTL)
+                .acquire(TestTime.TIMEOUT);
         List<LossCause> losses = recordLosses(lease);
-        leases().assertStillHeld(lease);
-        int renewals = backend.renews.get();
+        Duration step = TestTime.LONG_TTL.dividedBy(4);
 
-        time().moveWallClock(ttl.multipliedBy(2));
-        boolean valid = lease.isHeld() || !lease.remaining().isZero();
+        time().moveWallClock(step);
+        assertTrue(lease.isHeld(), "a step of a quarter of the TTL has ended the lease");
+        assertTrue(
+                lease.remaining().plus(step).compareTo(TestTime.LONG_TTL) < 0,
+                "the step has not shortened the validity");
 
-        if (valid && backend.renews.get() > renewals) {
-            throw new TooLateException("a renewal confirmed the lease before it was observed");
-        }
-        assertFalse(valid, "the lease is valid although the wall clock moved on by two TTLs");
-        time().assertInTime(
-                        time().within(ttl, () -> lease.isHeld() || !losses.isEmpty()),
-                        "no renewal confirmed the lease within its TTL");
-        leases().assertStillHeld(lease);
-        leases().close(lease);
+        time().moveWallClock(TestTime.LONG_TTL);
+        assertFalse(lease.isHeld(), "the lease is valid although the wall clock moved on by more than its TTL");
+
+        time().moveWallClock(TestTime.LONG_TTL.plus(step).negated());
+        assertFalse(lease.isHeld(), "the lease is held again");
+        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !losses.isEmpty());
+        lease.release();
     }
 
     @Test

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.acquire;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.Checks;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.support.Causes;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Lets calls start again while the manager makes its first connection, which includes loading the classes of the store's client. That time
+ * begins with the first call. It ends after {@link io.polylock.ManagerOptions#connectWithin}, or with any answer or refusal. A repetition
+ * is a call like any other: its requests have new owner tokens, and those without an answer are undone. Thread-safe.
+ */
+public final class FirstConnection {
+
+    /** The time before a repetition. */
+    public static final Duration PAUSE = Duration.ofMillis(200);
+
+    /** Some clients only quote the exception of the socket in their own message. */
+    private static final Pattern UNREACHABLE =
+            Pattern.compile("Connection refused|(Connect|UnknownHost|NoRouteToHost)Exception");
+
+    private static final Pattern TIMEOUT = Pattern.compile("(?i)timed? ?out");
+
+    /** A blocking call. */
+    public interface Call<T> {
+        T run(Duration wait) throws InterruptedException;
+    }
+
+    private final EngineContext context;
+    private final long longestNanos;
+    private final AtomicReference<OptionalLong> startNanos = new AtomicReference<>(OptionalLong.empty());
+    private volatile boolean isOver;
+
+    public FirstConnection(EngineContext context, Duration longest) {
+        this.context = context;
+        this.longestNanos = Checks.saturatedNanos(longest);
+    }
+
+    /** Runs a call and its repetitions, which wait for one time limit unless the call does not wait. */
+    public <T> T run(Duration wait, Call<T> call) throws InterruptedException {
+        callStarted();
+        Optional<LockBackendException> earlier = Optional.empty();
+        for (Duration next = wait; ; next = wait.isZero() ? wait : context.answerWithin()) {
+            try {
+                T result = call.run(next);
+                answered();
+                return result;
+            } catch (LockBackendException e) {
+                earlier = Optional.of(failureOfCall(earlier, e));
+                if (!repeats(e)) {
+                    throw earlier.get();
+                }
+            }
+            context.clock().newPause().await(PAUSE);
+        }
+    }
+
+    /** A repetition that was not applied does not make the outcome of an earlier request known. */
+    public static LockBackendException failureOfCall(
+            Optional<LockBackendException> earlier, LockBackendException last) {
+        return earlier.filter(first -> first.outcome() == Outcome.UNKNOWN && last.outcome() == Outcome.NOT_APPLIED)
+                .orElse(last);
+    }
+
+    public void callStarted() {
+        if (!isOver) {
+            startNanos.updateAndGet(start -> start.isPresent() ? start : OptionalLong.of(context.nanoTime()));
+        }
+    }
+
+    public void answered() {
+        if (!isOver) {
+            isOver = true;
+        }
+    }
+
+    /** A request that fails early has got an error as its answer, unless it has met the timeout of an earlier attempt to connect. */
+    void requestFailed(LockBackendException failure, long tookNanos, Duration timeLimit) {
+        if (!isOver && (isRefusal(failure) || (tookNanos < timeLimit.toNanos() / 2 && !mentions(failure, TIMEOUT)))) {
+            answered();
+        }
+    }
+
+    /** Returns false if a repetition could outlast the time. */
+    public boolean repeats(LockBackendException failure) {
+        if (!isOver && isRefusal(failure)) {
+            answered();
+        }
+        return !isOver
+                && context.nanoTime()
+                                - startNanos.get().orElseThrow()
+                                + PAUSE.plus(context.answerWithin()).toNanos()
+                        <= longestNanos;
+    }
+
+    private static boolean isRefusal(LockBackendException failure) {
+        return failure.outcome() == Outcome.REFUSED || mentions(failure, UNREACHABLE);
+    }
+
+    private static boolean mentions(Throwable failure, Pattern words) {
+        return Causes.of(failure).chain().stream()
+                .flatMap(cause -> Stream.concat(Stream.of(cause), Stream.of(cause.getSuppressed())))
+                .anyMatch(cause -> words.matcher(cause.toString()).find());
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.support;
+
+import java.util.concurrent.locks.LockSupport;
+
+/** Lets the work on which leases depend outlast a heap that the application has filled. Nothing here allocates after such an error. */
+public final class FullHeap {
+
+    /** The other kinds, such as a limit of threads, may last, and their callers have other remedies. */
+    private static final String[] MESSAGES = {"Java heap space", "GC overhead limit"};
+
+    private static final long PAUSE_NANOS = 1_000_000;
+
+    private FullHeap() {}
+
+    /** Returns a task that starts again until it has had enough memory. Its steps must be harmless if they run twice. */
+    public static Runnable repeating(Runnable task) {
+        return () -> repeat(task);
+    }
+
+    /** Runs a task as {@link #repeating} does. */
+    public static void repeat(Runnable task) {
+        while (true) {
+            try {
+                task.run();
+                return;
+            } catch (OutOfMemoryError e) {
+                pauseOrThrow(e);
+            }
+        }
+    }
+
+    /** Returns after a pause if the heap is the cause. */
+    public static void pauseOrThrow(OutOfMemoryError error) {
+        if (!pauseAfter(error)) {
+            throw error;
+        }
+    }
+
+    /** Pauses and returns true if the heap is the cause. */
+    public static boolean pauseAfter(OutOfMemoryError error) {
+        String message = error.getMessage();
+        for (String known : MESSAGES) {
+            if (message != null && message.startsWith(known)) {
+                LockSupport.parkNanos(PAUSE_NANOS);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    static {
+        // Links what a failure needs, because linking allocates too.
+        var unused = pauseAfter(new OutOfMemoryError(""));
+        LockSupport.parkNanos(0);
+    }
+}
