@@ -20,7 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
-      {"group": "org.mongodb", "module": "mongodb-driver-sync", "version": {"requires": "[5.2,)", "prefers": "${mongodb.version}"}}
+      {"group": "org.mongodb", "module": "mongodb-driver-sync", "version": {"requires": "[4.11,)", "prefers": "${mongodb.version}"}}
     </gradle.dependencies>
   </properties>
 

@@ -20,7 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
-      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[6.0,)", "prefers": "${jedis.version}"}}
+      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}}
     </gradle.dependencies>
   </properties>
 

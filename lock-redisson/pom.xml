@@ -29,18 +29,18 @@
         {"group": "net.bytebuddy", "module": "*"},
         {"group": "org.slf4j", "module": "*"},
         {"group": "org.yaml", "module": "*"}]},
-      {"group": "io.netty", "module": "netty-buffer", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-codec", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-common", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-handler", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-resolver", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-resolver-dns", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-transport", "version": {"requires": "[4.1.121,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-buffer", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-codec", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-common", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-handler", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver-dns", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-transport", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
       {"group": "io.projectreactor", "module": "reactor-core", "version": {"requires": "[3.6,)", "prefers": "3.8.5"}},
       {"group": "io.reactivex.rxjava3", "module": "rxjava", "version": {"requires": "[3.1.8,)", "prefers": "3.1.12"}},
-      {"group": "net.bytebuddy", "module": "byte-buddy", "version": {"requires": "[1.17,)", "prefers": "1.18.2"}},
+      {"group": "net.bytebuddy", "module": "byte-buddy", "version": {"requires": "[1.14,)", "prefers": "1.18.2"}},
       {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
-      {"group": "org.yaml", "module": "snakeyaml", "version": {"requires": "[2.4,)", "prefers": "2.6"}}
+      {"group": "org.yaml", "module": "snakeyaml", "version": {"requires": "[2.2,)", "prefers": "2.6"}}
     </gradle.dependencies>
   </properties>
 

@@ -22,7 +22,7 @@
     <micrometer.version>1.18.0</micrometer.version>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
-      {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.15,)", "prefers": "${micrometer.version}"}}
+      {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.12,)", "prefers": "${micrometer.version}"}}
     </gradle.dependencies>
   </properties>
 

@@ -29,7 +29,7 @@
     <older-boot.phase>none</older-boot.phase>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
-      {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.5,)", "prefers": "${spring-boot.version}"}}
+      {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.2,)", "prefers": "${spring-boot.version}"}}
     </gradle.dependencies>
   </properties>
 
@@ -344,6 +344,8 @@
               <excludes>
                 <!-- this class path has no Spring Data MongoDB -->
                 <exclude>**/Mongo*</exclude>
+                <!-- this class path has no Spring for Kafka -->
+                <exclude>**/Kafka*</exclude>
                 <!-- they run on the oldest and the newest line -->
                 <exclude>**/*CombinationsTest.java</exclude>
                 <!-- the default -->
@@ -358,6 +360,7 @@
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.data:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.kafka:*</classpathDependencyExclude>
                 <classpathDependencyExclude>ch.qos.logback:*</classpathDependencyExclude>
                 <classpathDependencyExclude>com.zaxxer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>commons-logging:*</classpathDependencyExclude>
@@ -484,6 +487,7 @@
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.data:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.kafka:*</classpathDependencyExclude>
                 <classpathDependencyExclude>ch.qos.logback:*</classpathDependencyExclude>
                 <classpathDependencyExclude>com.zaxxer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>commons-logging:*</classpathDependencyExclude>
@@ -620,6 +624,195 @@
               <excludes>
                 <!-- what the starter offers with Spring Boot 4 alone -->
                 <exclude>**/SpringBoot4*Test.java</exclude>
+                <!-- this class path has no Spring for Kafka -->
+                <exclude>**/Kafka*</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>spring-boot-3.2</id>
+            <phase>${older-boot.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <reportNameSuffix>3.2</reportNameSuffix>
+              <skipTests>false</skipTests>
+              <failIfNoTests>true</failIfNoTests>
+              <systemPropertyVariables>
+                <spring-boot.version>3.2.12</spring-boot.version>
+                <!-- it would replace the DataSource, because the tests have an R2DBC driver -->
+                <spring.autoconfigure.exclude>org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration</spring.autoconfigure.exclude>
+              </systemPropertyVariables>
+              <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.data:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.kafka:*</classpathDependencyExclude>
+                <classpathDependencyExclude>ch.qos.logback:*</classpathDependencyExclude>
+                <classpathDependencyExclude>com.zaxxer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>commons-logging:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.lettuce:*</classpathDependencyExclude>
+                <classpathDependencyExclude>jakarta.annotation:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.apache.logging.log4j:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.yaml:*</classpathDependencyExclude>
+                <classpathDependencyExclude>jakarta.persistence:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.hibernate.orm:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.mongodb:*</classpathDependencyExclude>
+                <classpathDependencyExclude>redis.clients:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.postgresql:*</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <dependency>
+                  <groupId>redis.clients</groupId>
+                  <artifactId>jedis</artifactId>
+                  <version>5.0.2</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>*</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.postgresql</groupId>
+                  <artifactId>postgresql</artifactId>
+                  <version>42.6.2</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>*</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-jdbc</artifactId>
+                  <version>3.2.12</version>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-starter-data-redis</artifactId>
+                  <version>3.2.12</version>
+                  <exclusions>
+                    <exclusion><groupId>io.micrometer</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.jspecify</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>io.projectreactor</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-actuator</artifactId>
+                  <version>3.2.12</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-test</artifactId>
+                  <version>3.2.12</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-orm</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-r2dbc</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-test</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-web</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webflux</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework</groupId>
+                  <artifactId>spring-webmvc</artifactId>
+                  <version>6.1.15</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.data</groupId>
+                  <artifactId>spring-data-mongodb</artifactId>
+                  <version>4.2.12</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.mongodb</groupId>
+                  <artifactId>mongodb-driver-sync</artifactId>
+                  <version>4.11.5</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.mongodb</groupId>
+                  <artifactId>mongodb-driver-reactivestreams</artifactId>
+                  <version>4.11.5</version>
+                  <exclusions>
+                    <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>org.hibernate.orm</groupId>
+                  <artifactId>hibernate-core</artifactId>
+                  <version>6.4.10.Final</version>
+                  <exclusions>
+                    <exclusion><groupId>org.jboss.logging</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>net.bytebuddy</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.glassfish.jaxb</groupId><artifactId>*</artifactId></exclusion>
+                    <exclusion><groupId>org.antlr</groupId><artifactId>*</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+              </additionalClasspathDependencies>
+              <excludes>
+                <!-- what the starter offers with Spring Boot 4 alone -->
+                <exclude>**/SpringBoot4*Test.java</exclude>
+                <!-- this class path has no Spring for Kafka -->
+                <exclude>**/Kafka*</exclude>
+                <!-- its driver is too old for lock-mongodb -->
+                <exclude>**/Mongo*</exclude>
               </excludes>
             </configuration>
           </execution>

@@ -21,8 +21,8 @@
     <gradle.phase>process-resources</gradle.phase>
     <!-- commons-codec has an old version that is a date, at which Gradle fails -->
     <gradle.dependencies>
-      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[6.0,)", "prefers": "${jedis.version}"}},
-      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.7.5,)", "prefers": "${postgresql.version}"}},
+      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}},
+      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.6,)", "prefers": "${postgresql.version}"}},
       {"group": "org.testcontainers", "module": "testcontainers", "version": {"requires": "[1.21,)", "prefers": "${testcontainers.version}"}, "excludes": [
         {"group": "org.apache.commons", "module": "commons-compress"}]},
       {"group": "org.signal", "module": "embedded-redis", "version": {"requires": "${embedded-redis.version}"}, "excludes": [

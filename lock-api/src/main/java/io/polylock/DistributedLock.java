@@ -185,6 +185,22 @@ public final class DistributedLock {
     }
 
     /**
+     * Waits for the lock like {@link #acquire}, but returns empty where that throws {@link LockTimeoutException}.
+     *
+     * @param wait the longest time to wait: not negative; zero means one attempt
+     * @return the lease; empty if another owner held the lock until the end of the wait
+     * @throws LockBackendException if the store did not answer or refused the request, so that it is unknown whether the lock is free
+     * @throws InterruptedException if the thread was interrupted
+     */
+    public Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
+        try {
+            return Optional.of(acquire(wait));
+        } catch (LockTimeoutException taken) {
+            return Optional.empty();
+        }
+    }
+
+    /**
      * Acquires the lock, runs work that returns a value, and releases the lock. The exceptions of {@link #acquire} mean
      * that the work did not run.
      *

@@ -4,12 +4,15 @@ package io.polylock;
 import io.polylock.internal.concurrent.Interruptible;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.lease.LeaseHandle;
+import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.ThreadHolds;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -106,6 +109,17 @@ public final class ThreadLocks {
                 new ThreadLock(lock.withMode(LockMode.READ)), new ThreadLock(lock.withMode(LockMode.WRITE)));
     }
 
+    /**
+     * Returns the lease with which the current thread holds a lock, for its fencing token or before an {@code unlock()}. The lease may be
+     * lost, and must not be released directly.
+     *
+     * @param name the name of the lock
+     * @return empty if the thread has nothing to unlock
+     */
+    public Optional<Lease> lease(String name) {
+        return Optional.ofNullable(holds.get().get(name)).map(hold -> hold.lease);
+    }
+
     private record BothModes(Lock readLock, Lock writeLock) implements ReadWriteLock {}
 
     /** A lock that a thread holds, and how often it has acquired it in each mode. */
@@ -115,10 +129,26 @@ public final class ThreadLocks {
         private final int permits;
         private final Map<LockMode, Integer> counts = new EnumMap<>(LockMode.class);
 
-        Hold(LeaseHandle lease, int permits) {
+        private final AtomicInteger users = new AtomicInteger(1);
+        private final Runnable release;
+        private Runnable withdrawal = () -> {};
+
+        Hold(LeaseHandle lease, int permits, Runnable release) {
             this.lease = lease;
             this.permits = permits;
-            enter(lease.mode());
+            this.release = release;
+        }
+
+        /** Keeps the lease beyond the last unlock, until the returned step has run. */
+        Runnable share() {
+            users.incrementAndGet();
+            return this::leave;
+        }
+
+        void leave() {
+            if (users.decrementAndGet() == 0) {
+                release.run();
+            }
         }
 
         void enter(LockMode mode) {
@@ -200,8 +230,8 @@ public final class ThreadLocks {
         /** Ends a hold that was lost, because callers do not unlock a lock after a failed {@code tryLock}. */
         private boolean enterAgain(Hold hold) {
             if (!hold.lease.isHeld()) {
-                end();
-                hold.lease.release();
+                end(hold);
+                BestEffort.quietly(hold::leave); // The result reports the loss.
                 return false;
             }
             hold.enter(mode());
@@ -214,8 +244,8 @@ public final class ThreadLocks {
                     .orElseThrow(() -> new IllegalMonitorStateException("this thread does not hold " + lock));
             hold.exit(mode());
             if (hold.counts.isEmpty()) {
-                end();
-                hold.lease.close();
+                end(hold);
+                hold.leave();
             }
         }
 
@@ -226,18 +256,30 @@ public final class ThreadLocks {
 
         /** Refuses a hold with other permits, because one of several permits would pass for an exclusive lock. */
         private Optional<Hold> holdToEnter() {
-            Optional<Hold> hold = hold();
-            if (hold.isPresent() && hold.get().permits != lock.options().permits()) {
-                throw new IllegalStateException("this thread holds " + lock + " with permits = " + hold.get().permits
+            hold().ifPresent(held -> requireUsable(held.lease, held.permits));
+            return hold().or(() ->
+                    ThreadHolds.OF_ANNOTATIONS.find(manager, lock.name()).map(this::share));
+        }
+
+        /** A lost lease gets no hold that the thread would have to end. */
+        private Hold share(ThreadHolds.Offer offer) {
+            requireUsable(offer.lease(), offer.permits());
+            LeaseHandle lease = (LeaseHandle) offer.lease();
+            return lease.isHeld()
+                    ? add(new Hold(lease, offer.permits(), offer.sharing().get()))
+                    : new Hold(lease, offer.permits(), () -> {});
+        }
+
+        private void requireUsable(Lease lease, int permits) {
+            if (permits != lock.options().permits()) {
+                throw new IllegalStateException("this thread holds " + lock + " with permits = " + permits
                         + ", and cannot lock it again with permits = "
-                        + lock.options().permits()
-                        + "; use the same number, or another name");
+                        + lock.options().permits() + "; use the same number, or another name");
             }
-            if (hold.isPresent() && hold.get().lease.mode() == LockMode.READ && mode() == LockMode.WRITE) {
+            if (lease.mode() == LockMode.READ && mode() == LockMode.WRITE) {
                 throw new IllegalStateException("this thread reads under " + lock
                         + ", and would wait for itself as a writer; unlock the read lock first");
             }
-            return hold;
         }
 
         private LockMode mode() {
@@ -251,10 +293,18 @@ public final class ThreadLocks {
         private void start(Lease lease) {
             LeaseHandle handle = (LeaseHandle) lease;
             handle.bindTo(Thread.currentThread());
-            holds.get().put(lock.name(), new Hold(handle, lock.options().permits()));
+            add(new Hold(handle, lock.options().permits(), handle::close)).enter(mode());
         }
 
-        private void end() {
+        private Hold add(Hold hold) {
+            holds.get().put(lock.name(), hold);
+            hold.withdrawal = ThreadHolds.OF_THREAD_LOCKS.add(
+                    manager, new ThreadHolds.Offer(hold.lease, hold.permits, hold::share));
+            return hold;
+        }
+
+        private void end(Hold hold) {
+            hold.withdrawal.run();
             Map<String, Hold> ofThread = holds.get();
             ofThread.remove(lock.name());
             if (ofThread.isEmpty()) {

@@ -99,7 +99,7 @@ public final class Engine {
     public Optional<LockHolder> holder(LockName name) {
         try {
             return firstConnection
-                    .run(Duration.ZERO, noWait -> inspection().inspect(name, context.answerWithin()))
+                    .run(Duration.ZERO, noWait -> inspection(name).inspect(name, context.answerWithin()))
                     .map(holder -> lockHolder(name, holder));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -109,11 +109,12 @@ public final class Engine {
     }
 
     public Optional<LockHolder> revoke(LockName name) {
-        return inspection().revoke(name, context.answerWithin()).map(holder -> lockHolder(name, holder));
+        return inspection(name).revoke(name, context.answerWithin()).map(holder -> lockHolder(name, holder));
     }
 
-    private Inspection inspection() {
+    private Inspection inspection(LockName name) {
         lifecycle.requireOpen();
+        context.store().backend().checkCaller(name);
         return context.feature(Inspection.class)
                 .orElseThrow(() -> new UnsupportedOperationException(
                         "this backend cannot show or revoke locks, because it does not have the feature Inspection"));

@@ -61,6 +61,15 @@ public interface LockBackend extends AutoCloseable {
     Ownership release(LockRequest request);
 
     /**
+     * Runs on the thread of the application at the start of each call. The requests of the call may run on other threads, so a backend
+     * whose client reads thread-locals refuses here what those threads would do differently. Sends no request.
+     *
+     * @param name the name of the lock
+     * @throws IllegalStateException to refuse the call
+     */
+    default void checkCaller(LockName name) {}
+
+    /**
      * Returns an additional feature of the store.
      *
      * @param type the requested feature

@@ -40,6 +40,16 @@ public non-sealed interface ReleaseSignals extends BackendFeature {
     }
 
     /**
+     * Tells whether a request has just found a lock held by another program, which may release it without a signal. The manager then polls.
+     * Sends no request, and must not block or throw.
+     *
+     * @param name the name of the lock
+     */
+    default boolean hasForeignHolder(LockName name) {
+        return false;
+    }
+
+    /**
      * Signals the next waiting client if a lock is free. The manager calls it some time after a release that was
      * {@linkplain #leftToOthers left to others}, because the signalled client may be frozen. A store that signals all clients
      * does not need it.

@@ -38,6 +38,7 @@ public final class MongoLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
+        DriverVersion.require();
         if (url.path().isEmpty()) {
             throw new IllegalArgumentException(
                     "a MongoDB URL must name the database of the locks, as in mongodb://host/shop, but was " + url

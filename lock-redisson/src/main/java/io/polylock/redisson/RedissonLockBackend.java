@@ -2,6 +2,7 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.support.redis.LockReplies;
 import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.internal.client.RedissonInternals;
@@ -27,6 +28,7 @@ import io.polylock.spi.Fencing;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
@@ -69,6 +71,7 @@ import org.redisson.api.RedissonClient;
 public final class RedissonLockBackend implements LockBackend {
 
     private final RedissonClient client;
+    private final RedissonInternals internals;
     private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
     private final ScriptExecutor executor;
     private final ReplicaAcknowledgement acknowledgement;
@@ -84,7 +87,7 @@ public final class RedissonLockBackend implements LockBackend {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private RedissonLockBackend(RedissonClient client, String name, Retention retention, Runnable closeClient) {
-        RedissonInternals internals = RedissonInternals.of(client);
+        this.internals = RedissonInternals.of(client);
         this.client = client;
 
         this.closeClient = closeClient;
@@ -163,6 +166,9 @@ public final class RedissonLockBackend implements LockBackend {
 
     private Acquisition acquisition(LockRequest request, ScriptCall call, Object reply) {
         calls.masterConfirmed();
+        if (LockReplies.isForeignHolder(reply)) {
+            signals.foreignHolderSeen(request.name());
+        }
         evictionCheck.start(call.lockKey());
         Acquisition acquisition = parser.acquisition(reply, request.name());
         if (request.isRead() && acquisition instanceof Acquisition.Granted) {
@@ -174,6 +180,11 @@ public final class RedissonLockBackend implements LockBackend {
 
     private Acquisition handOver(OwnerToken giver, LockRequest heir) {
         return parser.acquisition(queues.run(Kind.HAND_OVER, heir, () -> calls.handOver(giver, heir)), heir.name());
+    }
+
+    @Override
+    public void checkCaller(LockName name) {
+        internals.keys().requireSameOnThisThread(name);
     }
 
     @Override

@@ -5,16 +5,25 @@ import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.polylock.DistributedLock;
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import io.polylock.ReleaseOutcome;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
+import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -31,7 +40,7 @@ class RedissonNameMapperIT {
     void theNameMapperAppliesToLocksAndTheirChannels() throws Exception {
         try (RedisServer server = RedisServer.start()) {
             Config config = RedissonFixture.config(server.url());
-            config.setNameMapper(new Prefix());
+            config.setNameMapper(new Prefix(() -> "app:"));
             RedissonClient client = Redisson.create(config);
             try (RedissonLockBackend backend = RedissonLockBackend.of(client)) {
                 LockRequest held = fresh("mapped");
@@ -63,16 +72,44 @@ class RedissonNameMapperIT {
         }
     }
 
-    private static final class Prefix implements NameMapper {
+    @Test
+    void aMapperThatReadsTheCallingThreadIsRefusedAndCannotMisdirectARelease() throws InterruptedException {
+        ThreadLocal<String> tenant = ThreadLocal.withInitial(() -> "");
+        try (RedisServer server = RedisServer.start()) {
+            Config config = RedissonFixture.config(server.url());
+            config.setNameMapper(new Prefix(tenant::get));
+            RedissonClient client = Redisson.create(config);
+            try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
+                DistributedLock lock = locks.lock("invoice");
+                Lease withoutTenant = lock.tryAcquire().orElseThrow();
+                Duration wait = Duration.ofSeconds(1);
+                tenant.set("acme:");
+
+                List<ThrowingCallable> calls = List.of(
+                        lock::tryAcquire,
+                        () -> lock.acquire(wait),
+                        () -> lock.acquireAsync(wait).join(),
+                        () -> locks.acquireAll(List.of("a", "b"), wait),
+                        () -> locks.revoke("invoice"));
+                calls.forEach(call ->
+                        assertThatIllegalStateException().isThrownBy(call).withMessageContaining("name mapper"));
+                assertThat(withoutTenant.release()).isEqualTo(ReleaseOutcome.RELEASED);
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+
+    private record Prefix(Supplier<String> prefix) implements NameMapper {
 
         @Override
         public String map(String name) {
-            return "app:" + name;
+            return prefix.get() + name;
         }
 
         @Override
         public String unmap(String name) {
-            return name.substring("app:".length());
+            return name.substring(prefix.get().length());
         }
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Leases;
 import io.polylock.LockManager;
+import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
 import io.polylock.jdbc.FencedTransactions;
 import io.polylock.servers.PostgresServer;
@@ -74,8 +75,11 @@ class FenceIT {
                 Connection connection = dataSource.getConnection()) {
             connection.setAutoCommit(false);
             try {
-                fence.claim(connection, Duration.ofSeconds(5), leases.all());
-                transfer(connection);
+                Claim claim = fence.claimFirst(connection, Duration.ofSeconds(5), leases.all());
+                Claim.Watch watch = claim.abortOnLoss();
+                try (watch) {
+                    transfer(connection);
+                }
                 connection.commit();
             } catch (Throwable e) {
                 connection.rollback();

@@ -6,17 +6,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that the code on the pages of recipes, the fence, permits and read-write locks is the code that the tests of this module compile and run. */
+/** Checks that the code in the guides is the code that the tests of this module compile and run. */
 class RecipesPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
+
+    private static final Set<String> OF_OTHER_MODULES = Set.of("lost", "virtual", "spring", "spring-several");
+
+    /** These are shown with their imports. */
+    private static final Set<String> WHOLE_FILES = Set.of("ShopApplication.java", "Invoices.java", "Accounts.java");
 
     private static final Pattern ON_THE_PAGE =
             Pattern.compile("<!-- snippet: (\\S+) -->\n```\\w+\n(.*?)\n```\n", Pattern.DOTALL);
@@ -25,25 +34,53 @@ class RecipesPageTest {
 
     @Test
     void theCodeOnThePageIsTheCodeOfTheTests() throws IOException {
-        String page = Files.readString(ROOT.resolve("docs/recipes.md"))
-                + Files.readString(ROOT.resolve("docs/fence.md"))
-                + Files.readString(ROOT.resolve("docs/permits-and-leaders.md"))
-                + Files.readString(ROOT.resolve("docs/read-write-locks.md"));
-        Map<String, String> shown = snippets(ON_THE_PAGE, page);
+        StringBuilder pages = new StringBuilder();
+        for (String page : List.of(
+                "recipes", "fence", "permits-and-leaders", "read-write-locks", "usage", "spring-boot", "migrating")) {
+            pages.append(Files.readString(ROOT.resolve("docs/" + page + ".md")));
+        }
 
+        Map<String, String> shown = snippets(ON_THE_PAGE, pages.toString());
+
+        assertThat(pages.toString().lines().filter(line -> line.matches("```(java|kotlin)")))
+                .as("blocks of code, of which each is a snippet")
+                .hasSize(shown.size());
+        shown.keySet().removeAll(OF_OTHER_MODULES);
         assertThat(shown).isEqualTo(tested());
-        assertThat(page.lines().filter(line -> line.startsWith("```")))
-                .as("beginnings and ends of code, of which each is a snippet")
-                .hasSize(2 * shown.size());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "backends/postgresql, polylock",
+        "backends/mysql, polylock-mysql",
+        "fence, polylock-fence",
+        "fence, polylock-fence-mysql"
+    })
+    void aPageShowsTheStatementThatCreatesItsTable(String page, String file) throws IOException {
+        String statement =
+                Files.readString(ROOT.resolve("lock-jdbc/src/main/resources/io/polylock/jdbc/" + file + ".sql"));
+
+        assertThat(Files.readString(ROOT.resolve("docs/" + page + ".md")))
+                .contains(statement.replaceAll("(?m)^ *--.*\n", ""));
     }
 
     private static Map<String, String> tested() throws IOException {
         Map<String, String> snippets = new TreeMap<>();
         try (Stream<Path> files = Files.walk(ROOT.resolve("examples/recipes/src/test"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                snippets.putAll(snippets(IN_A_TEST, Files.readString(file)));
+                String source = Files.readString(file);
+                snippets.putAll(snippets(IN_A_TEST, source));
+                if (WHOLE_FILES.contains(file.getFileName().toString())) {
+                    snippets.put(
+                            file.getFileName().toString(),
+                            source.substring(source.indexOf("import ")).strip());
+                }
             }
         }
+        snippets.putAll(snippets(
+                IN_A_TEST,
+                Files.readString(ROOT.resolve(
+                        "examples/transfer-service/src/main/java/com/example/transfer/TransferService.java"))));
         return snippets;
     }
 

@@ -3,14 +3,15 @@ package com.example.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.Lease;
 import io.polylock.LockManager;
-import io.polylock.LockTimeoutException;
 import io.polylock.ManagerOptions;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,10 +39,14 @@ class ScheduledJobTest {
 
     // snippet: schedule
     void nightlyReport(LockManager locks) throws InterruptedException {
-        try {
-            locks.lock("nightly-report").withMinHold(Duration.ofMinutes(5)).run(Duration.ZERO, lease -> writeReport());
-        } catch (LockTimeoutException e) {
-            // another machine writes this report, or has written it
+        Optional<Lease> attempt =
+                locks.lock("nightly-report").withMinHold(Duration.ofMinutes(5)).tryAcquire();
+        if (attempt.isPresent()) { // otherwise another machine writes this report, or has written it
+            try {
+                writeReport();
+            } finally {
+                attempt.get().close();
+            }
         }
     }
     // end

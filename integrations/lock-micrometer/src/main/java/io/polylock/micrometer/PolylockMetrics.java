@@ -9,6 +9,7 @@ import io.polylock.micrometer.LockMeters.AcquireOutcome;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 
 /**
  * Reports the events of lock managers to a Micrometer registry, as six meters: {@code polylock.acquire},
@@ -20,13 +21,15 @@ import java.util.Objects;
  * LockManager locks = LockManager.open("redis://localhost:6379", ManagerOptions.DEFAULTS.withListener(metrics));
  * }</pre>
  *
- * <p>The tag {@code lock} is the part of the lock name before the first slash: {@code orders} for {@code orders/42}. It
+ * <p>The tag {@code lock} is the part of the lock name before the first slash: {@code orders} for {@code orders/42}. A name without
+ * a slash ends before the first part after a colon that has a digit: {@code stock} for {@code stock:42}. The tag
  * has at most 100 values; the locks after that share the value {@code other}. Thread-safe.
  */
 public final class PolylockMetrics implements LockListener {
 
     private static final int MOST_GROUPS = 100;
     private static final String OTHER = "other";
+    private static final Pattern ID_AFTER_COLON = Pattern.compile("(?<=.):[^:0-9]*[0-9].*");
 
     private final MeterRegistry registry;
     private final Counter failedCalls;
@@ -97,7 +100,7 @@ public final class PolylockMetrics implements LockListener {
     private synchronized LockMeters metersOf(LockEvent event) {
         String name = event.lockName();
         int slash = name.indexOf('/', 1); // a slash at the start would leave an empty group
-        String group = slash < 0 ? name : name.substring(0, slash);
+        String group = slash < 0 ? ID_AFTER_COLON.matcher(name).replaceFirst("") : name.substring(0, slash);
         boolean hasOwnMeters = metersByGroup.containsKey(group) || metersByGroup.size() < MOST_GROUPS;
         return metersByGroup.computeIfAbsent(hasOwnMeters ? group : OTHER, tag -> new LockMeters(registry, tag));
     }

@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.polylock.LockBackendException;
+import io.polylock.LockEvent;
 import io.polylock.LockEvent.Acquired;
 import io.polylock.LockEvent.Failed;
 import io.polylock.LockEvent.Lost;
@@ -170,5 +171,18 @@ class PolylockMetricsTest {
         metrics.acquired(acquired("/jobs/nightly", 1));
 
         assertThat(leases("/jobs")).isEqualTo(1);
+    }
+
+    @Test
+    void anIdAfterAColonIsNoPartOfTheTag() {
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        PolylockMetrics listener = new PolylockMetrics(meters);
+
+        Stream.of("stock:42", "stock:a7:eu", "jobs:daily", "v2:orders/1")
+                .forEach(name -> listener.timedOut(new LockEvent.TimedOut(name, Duration.ofSeconds(1))));
+
+        assertThat(meters.get("polylock.acquire").timers())
+                .extracting(timer -> timer.getId().getTag("lock"))
+                .containsOnly("stock", "jobs:daily", "v2:orders");
     }
 }

@@ -46,10 +46,11 @@ import org.springframework.aot.hint.annotation.Reflective;
 public @interface Locked {
 
     /** Returns the fixed part of the lock name, which may contain a {@code ${property}}. Without a {@link #key()}, it is the whole name. */
-    String value();
+    String value() default "";
 
     /**
-     * Returns a SpEL expression for the variable part of the lock name, which follows the fixed part and a slash. The
+     * Returns a SpEL expression for the variable part of the lock name, which follows the fixed part and a slash. Without a
+     * {@link #value()}, it gives the whole name, such as {@code "'stock:' + #id"}. The
      * expression can use what {@code @Cacheable} offers: {@code #id} or {@code #p0} for a parameter, {@code #root.target}
      * and {@code @bean}. If its value is a collection or an array, the call acquires one lock for each element, or none.
      * A {@code byte[]} is one key. A call is refused if its key has a null part or an identity hash. A call of

@@ -76,10 +76,10 @@ class DocumentationTest {
         List<String> attributes = Arrays.stream(Locked.class.getDeclaredMethods())
                 .map(Method::getName)
                 .toList();
-        assertThat(attributes).hasSize(10).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
+        assertThat(attributes).hasSize(11).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
 
         List<String> properties = properties();
-        assertThat(properties).hasSize(17).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
+        assertThat(properties).hasSize(20).allSatisfy(name -> assertThat(page()).contains("\n| `" + name + "` |"));
     }
 
     private static String snippet(String name) throws IOException {

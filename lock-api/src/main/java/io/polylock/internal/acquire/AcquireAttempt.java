@@ -23,6 +23,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReadLeases;
+import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -93,7 +94,14 @@ public record AcquireAttempt(
         Interrupts.check("during the request for", name);
         Optional<Duration> freeIn = ((Acquisition.Contended) acquisition).freeIn();
         boolean isFull = slot.isRead() && freeIn.equals(Optional.of(ReadLeases.RETRY_WHEN_FULL));
-        return new AttemptResult.Contended(freeIn, isFull ? Obstacle.READER_LIMIT : obstacle);
+        boolean isForeign = context.feature(ReleaseSignals.class)
+                .filter(signals -> signals.hasForeignHolder(slot.storedName()))
+                .isPresent();
+        return new AttemptResult.Contended(
+                freeIn,
+                isFull
+                        ? Obstacle.READER_LIMIT
+                        : isForeign && obstacle == Obstacle.OTHER_OWNER ? Obstacle.FOREIGN_OWNER : obstacle);
     }
 
     private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)

@@ -48,7 +48,7 @@ public final class Calls {
 
     /** Makes one attempt. Returns empty if other owners hold the lock or all its permits. */
     public Optional<Lease> tryAcquire(LockName name, LockOptions options) throws InterruptedException {
-        options.checkTogether(context.settings());
+        check(name, options, Duration.ZERO);
         Recipient recipient = Recipient.startedAt(context.nanoTime());
         LongSupplier timeLimit = context.answerWithin()::toNanos;
         FirstConnection.Call<Optional<Lease>> attempt = noWait -> {
@@ -73,7 +73,7 @@ public final class Calls {
 
     private LeaseHandle acquire(LockName name, LockOptions options, Duration wait, Duration leastFirstTimeLimit)
             throws InterruptedException {
-        check(options, wait);
+        check(name, options, wait);
         requireRoom(name);
         LockClock.Pause pause = context.clock().newPause();
         long startNanos = context.nanoTime();
@@ -116,7 +116,7 @@ public final class Calls {
     }
 
     private AsyncAcquire newAsyncAcquire(LockName name, LockOptions options, Duration wait) {
-        check(options, wait);
+        check(name, options, wait);
         return AsyncAcquire.of(
                 calls,
                 wakeUp -> new Waiter(slot(name, options), options, context.nanoTime(), timeOf(wait), wakeUp),
@@ -132,9 +132,10 @@ public final class Calls {
         }
     }
 
-    void check(LockOptions options, Duration wait) {
+    void check(LockName name, LockOptions options, Duration wait) {
         Checks.notNegative("a wait", wait);
         options.checkTogether(context.settings());
+        context.store().backend().checkCaller(name);
     }
 
     /** Runs a blocking call, for which a closing manager waits, and publishes its failure. */

@@ -40,7 +40,7 @@ public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLo
 
     /** Acquires all locks, or none of them. Returns the leases in the order of the locks. */
     public List<LeaseHandle> acquire(SortedMap<String, LockOptions> locks, Duration wait) throws InterruptedException {
-        locks.values().forEach(options -> oneLock.check(options, wait));
+        locks.forEach((name, options) -> oneLock.check(new LockName(name), options, wait));
         List<AcquireRound.Lock> inOrder = locks.entrySet().stream()
                 .map(lock -> new AcquireRound.Lock(new LockName(lock.getKey()), lock.getValue()))
                 .toList();

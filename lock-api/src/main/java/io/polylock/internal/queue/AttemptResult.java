@@ -29,7 +29,9 @@ public sealed interface AttemptResult {
         public Contended and(Contended other) {
             return new Contended(
                     Stream.concat(freeIn.stream(), other.freeIn.stream()).min(Comparator.naturalOrder()),
-                    obstacle == Obstacle.OTHER_OWNER ? other.obstacle : obstacle);
+                    obstacle == Obstacle.OTHER_OWNER || other.obstacle == Obstacle.OWN_REQUEST
+                            ? other.obstacle
+                            : obstacle);
         }
     }
 
@@ -37,6 +39,8 @@ public sealed interface AttemptResult {
     enum Obstacle {
         /** Another owner holds it, or a waiting writer holds back a reader. */
         OTHER_OWNER,
+        /** Another program holds it, which sends no release signal. */
+        FOREIGN_OWNER,
         /** The group of readers is full. */
         READER_LIMIT,
         /** An earlier request of this manager, whose outcome is unknown, may hold it. */

@@ -4,6 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.LockEvent.WokenBy;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
 import io.polylock.internal.common.EngineSettings;
 import io.polylock.internal.lease.HandoverSeries;
 import io.polylock.spi.LockClock;
@@ -38,6 +39,9 @@ final class HeadSchedule {
 
     /** A shorter wait does not pause before its first request, because that would leave too little time for the answer. */
     private static final long SHORT_WAIT_NANOS = Duration.ofMillis(100).toNanos();
+
+    /** The longest poll interval behind a holder of another program. Such programs usually poll as often. */
+    private static final Duration BEHIND_FOREIGN_HOLDER = Duration.ofMillis(100);
 
     enum Signals {
         /** The store has no release signals or refuses the subscription. */
@@ -203,7 +207,10 @@ final class HeadSchedule {
         // No signal tells that an own request does not hold the lock, and until the next answer each timeout would
         // blame it.
         boolean awaitsSignal = hasSignals() && answer.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
-        long pause = withJitter(awaitsSignal ? polling.safety() : pollInterval.next());
+        Duration interval = answer.obstacle() == AttemptResult.Obstacle.FOREIGN_OWNER
+                ? Durations.min(pollInterval.next(), BEHIND_FOREIGN_HOLDER)
+                : awaitsSignal ? polling.safety() : pollInterval.next();
+        long pause = withJitter(interval);
         long ttl = pollInterval.nanosUntilExpiry(holderTtl);
         if (ttl < pause) {
             requestAt(now + Math.min(pause, ttl + AFTER_TTL_NANOS), WokenBy.HOLDER_EXPIRY);

@@ -292,7 +292,7 @@ class WaitQueueTest {
         int requestsBefore = engineFixture.backend.acquires.size();
         assertThat(engineFixture.failureOf(() -> engineFixture.lock.acquire(Duration.ZERO)))
                 .isInstanceOf(LockTimeoutException.class);
-        assertThat(engineFixture.run(engineFixture.lock::tryAcquire)).isEmpty();
+        assertThat(engineFixture.run(() -> engineFixture.lock.tryAcquire())).isEmpty();
         assertThat(engineFixture.backend.acquires).hasSize(requestsBefore + 2);
     }
 

@@ -28,4 +28,11 @@ public record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
         Deadline deadline = Deadline.in(answerWithin);
         return database.await(deadline).signals().passOn(name, Duration.ofNanos(deadline.remainingNanos()));
     }
+
+    @Override
+    public boolean hasForeignHolder(LockName name) {
+        return database.parts()
+                .filter(parts -> parts.signals().hasForeignHolder(name))
+                .isPresent();
+    }
 }

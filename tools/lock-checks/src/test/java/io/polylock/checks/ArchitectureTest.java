@@ -132,8 +132,10 @@ class ArchitectureTest {
                 .that()
                 .resideOutsideOfPackages(and(API, backendPackages()))
                 .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.polylock.internal..")
+                .dependOnClassesThat(describe(
+                        "are internal, except for the holds that the starter shares with ThreadLocks",
+                        type -> type.getName().startsWith("io.polylock.internal.")
+                                && !type.getName().contains(".ThreadHolds")))
                 .check(MAIN);
     }
 
@@ -198,6 +200,35 @@ class ArchitectureTest {
                                         || shown.getPackageName().startsWith(KIT + ".internal."))
                                 && shown.getModifiers().contains(JavaModifier.ABSTRACT)));
         classes().that().arePublic().should(be(closed)).check(MAIN);
+    }
+
+    /** Each of them warns or throws if another version lacks the member. Add none. */
+    @Test
+    void onlyListedClassesUsePrivateMembersOfOtherLibraries() {
+        Pattern opening = Pattern.compile(
+                "\\.(set|trySet|make)Accessible|DirectFieldAccessor|privateLookupIn|PrivateMembers\\.read");
+        Stream<String> users = MAIN.stream()
+                .filter(type -> type.getAccessesFromSelf().stream()
+                        .anyMatch(access -> opening.matcher(access.getTarget().getFullName())
+                                .find()))
+                .map(type -> type.getName().replaceAll(".*\\.|\\$.*", ""));
+
+        assertThat(users)
+                .containsOnly(
+                        "DriverValue",
+                        "DruidPool",
+                        "ForkedShell",
+                        "LateWork",
+                        "LoadedCollection",
+                        "MongoEventLoops",
+                        "MongoOfApplication",
+                        "MongoSnapshots",
+                        "PrivateMembers",
+                        "RedisOfApplication",
+                        "RedissonOfApplication",
+                        "RememberedMaster",
+                        "SharedCaches",
+                        "SpringTransactions");
     }
 
     @Test

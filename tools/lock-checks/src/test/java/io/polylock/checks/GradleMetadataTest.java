@@ -30,25 +30,25 @@ class GradleMetadataTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
 
-    /** The versions of Spring Boot 3.5.16, the oldest platform that is tested, by group or by artifact. */
+    /** The versions of Spring Boot 3.2.12 by group or by artifact. The libraries of the test kit and its servers have those of 3.5.16. */
     private static final Map<String, String> MANAGED = Map.ofEntries(
-            Map.entry("com.zaxxer", "6.3.3"),
+            Map.entry("com.zaxxer", "5.0.1"),
             Map.entry("commons-codec", "1.18.0"),
-            Map.entry("io.micrometer", "1.15.12"),
-            Map.entry("io.netty", "4.1.135"),
-            Map.entry("io.projectreactor", "3.7.19"),
-            Map.entry("io.reactivex.rxjava3", "3.1.12"),
-            Map.entry("net.bytebuddy", "1.17.8"),
+            Map.entry("io.micrometer", "1.12.13"),
+            Map.entry("io.netty", "4.1.115"),
+            Map.entry("io.projectreactor", "3.6.12"),
+            Map.entry("io.reactivex.rxjava3", "3.1.9"),
+            Map.entry("net.bytebuddy", "1.14.19"),
             Map.entry("org.apache.commons:commons-lang3", "3.17.0"),
             Map.entry("org.junit.jupiter", "5.12.2"),
             Map.entry("org.junit.platform", "1.12.2"),
-            Map.entry("org.mongodb", "5.5.2"),
-            Map.entry("org.postgresql", "42.7.11"),
-            Map.entry("org.slf4j", "2.0.18"),
-            Map.entry("org.springframework.boot", "3.5.16"),
+            Map.entry("org.mongodb", "4.11.5"),
+            Map.entry("org.postgresql", "42.6.2"),
+            Map.entry("org.slf4j", "2.0.16"),
+            Map.entry("org.springframework.boot", "3.2.12"),
             Map.entry("org.testcontainers", "1.21.4"),
-            Map.entry("org.yaml", "2.4"),
-            Map.entry("redis.clients", "6.0.0"));
+            Map.entry("org.yaml", "2.2"),
+            Map.entry("redis.clients", "5.0.2"));
 
     /** Libraries of libraries that Spring Boot does not manage, or that have had their last version. */
     private static final Set<String> HARMLESS = Set.of(

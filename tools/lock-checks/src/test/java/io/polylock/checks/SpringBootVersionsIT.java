@@ -37,6 +37,7 @@ class SpringBootVersionsIT {
         assertThat(Files.readAllLines(output.toPath()))
                 .filteredOn(line -> !line.startsWith("SLF4J"))
                 .containsSubsequence(
+                        "locked with jedis-5.0.2.jar",
                         "locked with jedis-6.0.0.jar",
                         "locked with jedis-7.0.0.jar",
                         "locked with jedis-7.4.1.jar",

@@ -21,6 +21,9 @@ public final class LockReplies {
     /** The companion key holds a value of another program. Each backend reports this reply itself, with its own key. */
     public static final long FOREIGN_COMPANION = -10;
 
+    /** Another program holds the lock: the reply is this number minus the remaining TTL. */
+    private static final long FOREIGN_HOLDER = -1000;
+
     private static final long TOKENS_USED_UP = -11;
 
     /** In place of the remaining TTL: the lock never expires, or readers hold it, or it is free at a hand-over. */
@@ -48,10 +51,17 @@ public final class LockReplies {
             throw new LockBackendException(
                     Outcome.REFUSED, "the fencing counter of lock '" + name + "' has reached 2^53 and cannot grow");
         }
+        if (isForeignHolder(reply)) {
+            return new Acquisition.Contended(remaining(FOREIGN_HOLDER - (Long) reply));
+        }
         if (reply instanceof Long millis && millis >= NO_TIME) {
             return new Acquisition.Contended(remaining(millis));
         }
         throw RequestFailures.unexpected(place, reply);
+    }
+
+    public static boolean isForeignHolder(Object reply) {
+        return reply instanceof Long code && code <= FOREIGN_HOLDER - NO_TIME;
     }
 
     /** The reply of a renewal, or of a release that has signalled nobody. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
+import io.polylock.internal.support.SafeLog;
+import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -50,6 +52,13 @@ public record DriverValue(Optional<Class<?>> connectionType, List<Step> steps) {
             }
             return new DriverValue(Optional.of(first), steps);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError unavailable) {
+            if (unavailable instanceof ReflectiveOperationException
+                    && DriverClasses.find(connectionType).isPresent()) {
+                SafeLog.log(
+                        Level.WARNING,
+                        "this version of " + connectionType + " lacks " + String.join(".", members)
+                                + ", so requests are slower or their hosts are not checked; use a version of the driver that Polylock supports");
+            }
             return new DriverValue(Optional.empty(), List.of());
         }
     }

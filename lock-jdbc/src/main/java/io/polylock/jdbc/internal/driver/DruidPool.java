@@ -2,10 +2,13 @@
 package io.polylock.jdbc.internal.driver;
 
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.SafeLog;
+import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import javax.sql.DataSource;
 
@@ -15,6 +18,7 @@ import javax.sql.DataSource;
  */
 record DruidPool(Class<?> type, DataSource pool) {
 
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
     private static final Optional<Class<?>> TYPE = DriverClasses.find("com.alibaba.druid.pool.DruidDataSource");
 
     private static final List<DriverValue> POOL = List.of(
@@ -28,7 +32,7 @@ record DruidPool(Class<?> type, DataSource pool) {
 
     /** Wakes the thread that opens connections if a borrower waits, as each new borrower does. Does not wait for the server. */
     void serveWaitingThreads() {
-        BestEffort.run("Druid was not told to replace a closed connection", () -> {
+        boolean isTold = BestEffort.run("Druid was not told to replace a closed connection", () -> {
             Method signal = type.getDeclaredMethod("emptySignal");
             signal.setAccessible(true);
             Lock lock = (Lock) type.getMethod("getLock").invoke(pool);
@@ -41,5 +45,10 @@ record DruidPool(Class<?> type, DataSource pool) {
                 lock.unlock();
             }
         });
+        if (!isTold && !HAS_WARNED.getAndSet(true)) {
+            SafeLog.log(
+                    Level.WARNING,
+                    "this version of Druid cannot be told to replace a closed connection, so threads may wait for one in vain; set its maxWait, and upgrade Polylock");
+        }
     }
 }

@@ -13,15 +13,18 @@ import io.polylock.jdbc.internal.queue.Decision;
 import io.polylock.jdbc.internal.table.LeaseStatements;
 import io.polylock.jdbc.internal.table.ReleaseResult;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -47,13 +50,16 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
     private static final int TTL_PARTS = 10;
 
     private final RecentlyReleasedLocks recentlyReleased = new RecentlyReleasedLocks();
+    private final Consumer<LockName> foreignHolderSeen;
     private final PostgresTable table;
     private final SqlErrors errors;
 
     /** The id of this client in the column {@code waiters}. */
     private final Supplier<String> ownWaiterId;
 
-    LeaseOperations(PostgresTable table, SqlErrors errors, Supplier<String> ownWaiterId) {
+    LeaseOperations(
+            PostgresTable table, SqlErrors errors, Supplier<String> ownWaiterId, Consumer<LockName> foreignHolderSeen) {
+        this.foreignHolderSeen = foreignHolderSeen;
         this.ownWaiterId = ownWaiterId;
         this.table = table;
         this.errors = errors;
@@ -72,7 +78,12 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
             connection.limitWait();
         }
         NamedStatement statement = table.checked(connection, LockSql.ACQUIRE);
-        return granted(request, statement.row(valuesOf(request), RowReader::exclusiveAcquisition));
+        return granted(
+                request,
+                statement.row(
+                        valuesOf(request),
+                        row -> RowReader.exclusiveAcquisition(
+                                noted(request.name().value(), row))));
     }
 
     @Override
@@ -110,7 +121,8 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
                 ? Decision.granted(Objects.requireNonNull(byName.get(row.getString("subject"))), row.getLong("token"))
                 : Decision.heldBy(
                         row.getString("holder"),
-                        RowReader.exclusiveAcquisition(row).orElseThrow());
+                        RowReader.exclusiveAcquisition(noted(row.getString("subject"), row))
+                                .orElseThrow());
         return table.checked(connection, LockSql.ACQUIRE_ALL)
                 .waitingBriefly()
                 .bySubject(Parameters.ofAll(requests), decision);
@@ -132,7 +144,10 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
         try {
             return table.checked(connection, LockSql.REACQUIRE)
                     .waitingUntil(connection.deadline().within(longestWait))
-                    .row(valuesOf(request), RowReader::conclusiveAcquisition)
+                    .row(
+                            valuesOf(request),
+                            row -> RowReader.conclusiveAcquisition(
+                                    noted(request.name().value(), row)))
                     .flatMap(Function.identity());
         } catch (SQLException e) {
             // the other statement may wait for the row longer, because that does not shorten its lease
@@ -148,5 +163,13 @@ final class LeaseOperations implements LeaseStatements.OfWriters {
                 // a concurrent request acquired the lock during this statement, so the engine asks again at once
                 .orElse(Optional.of(new Acquisition.Contended(Optional.of(Duration.ZERO))))
                 .orElseThrow(() -> errors.tokensExhausted(request.name().value()));
+    }
+
+    /** Reports the holder in the answer to an acquire request if another program has written it. */
+    private ResultSet noted(String name, ResultSet row) throws SQLException {
+        if (RowReader.hasForeignHolder(row)) {
+            foreignHolderSeen.accept(new LockName(name));
+        }
+        return row;
     }
 }

@@ -23,7 +23,7 @@ public final class PostgresDatabase {
         PostgresErrors errors = new PostgresErrors(name, server);
         PostgresTable table = new PostgresTable(name, errors.general());
         var signals = new PostgresReleaseSignals(connections, table, executor, errors);
-        var writers = new LeaseOperations(table, errors.general(), signals::ownWaiterId);
+        var writers = new LeaseOperations(table, errors.general(), signals::ownWaiterId, signals::foreignHolderSeen);
         var readers = new ReadOperations(table, errors.general(), signals::notifyEach);
         return new DatabaseParts(
                 new PostgresDialect(errors, table),

@@ -66,6 +66,7 @@ final class PostgresReleaseSignals implements TableSignals {
     private static final Duration ROW_WAIT = Duration.ofMillis(400);
 
     private final PostgresTable table;
+    private final RecentValues<Boolean> foreignHolders = new RecentValues<>();
 
     private final PostgresErrors errors;
     private final OperationExecutor executor;
@@ -123,6 +124,16 @@ final class PostgresReleaseSignals implements TableSignals {
             }
             throw e;
         }
+    }
+
+    @Override
+    public boolean hasForeignHolder(LockName name) {
+        return foreignHolders.get(name).isPresent();
+    }
+
+    /** Records that a request has found the lock held by another program. */
+    void foreignHolderSeen(LockName name) {
+        foreignHolders.set(name, Optional.of(true));
     }
 
     @Override

@@ -83,7 +83,7 @@ public final class ClientSlots implements Sharding {
         try (Connection connection = pool.getResource()) {
             HostAndPort sender = HostAndPort.from(address);
             return SlotMap.parse(
-                    connection.executeCommand(new CommandArguments(Command.CLUSTER).add("SLOTS")),
+                    connection.executeCommand(new CommandArguments(Command.CLUSTER).addObjects("SLOTS")),
                     new Host(sender.getHost(), OptionalInt.of(sender.getPort())));
         } catch (RuntimeException e) {
             SafeLog.log(Level.DEBUG, "a node of the cluster did not report its slots", e);

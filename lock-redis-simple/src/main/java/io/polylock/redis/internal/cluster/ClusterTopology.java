@@ -227,7 +227,7 @@ public final class ClusterTopology implements AutoCloseable {
     private SlotMap read(Host node, Deadline deadline) {
         Object reply;
         try {
-            reply = node(node).query(new CommandArguments(Command.CLUSTER).add("SLOTS"), deadline);
+            reply = node(node).query(new CommandArguments(Command.CLUSTER).addObjects("SLOTS"), deadline);
         } catch (LockBackendException e) {
             // the query changes nothing, so that an unknown outcome means that the lock request was not applied
             throw e.outcome() != Outcome.UNKNOWN

@@ -208,7 +208,7 @@ final class ShardSubscriberConnection {
 
             while (unanswered.size() < MOST_UNANSWERED && !unsent.isEmpty()) {
                 Request request = unsent.remove();
-                connection.get().send(new CommandArguments(request.command).add(request.channel.name()));
+                connection.get().send(new CommandArguments(request.command).addObjects(request.channel.name()));
                 unanswered.add(request);
                 context.after(context.timeouts().answer(), () -> requireAnswer(request));
             }

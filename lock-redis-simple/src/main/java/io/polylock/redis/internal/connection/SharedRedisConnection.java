@@ -110,8 +110,8 @@ final class SharedRedisConnection implements RedisConnection {
 
     private void sendSelectAndPing() {
         state = State.UNVERIFIED;
-        database.ifPresent(number -> connection.sendCommand(new CommandArguments(Command.SELECT).add(number)));
-        connection.sendCommand(new CommandArguments(Command.PING).add(pingText));
+        database.ifPresent(number -> connection.sendCommand(new CommandArguments(Command.SELECT).addObjects(number)));
+        connection.sendCommand(new CommandArguments(Command.PING).addObjects(pingText));
     }
 
     /** Returns the second reply. The connection is verified if that is the text of the PING. */

@@ -43,7 +43,7 @@ public record ReplicaAcknowledgement(int count, Duration within) {
         Object reply;
         try {
             reply = connection.exchange(
-                    new CommandArguments(Command.WAIT).add(count).add(millis), deadline);
+                    new CommandArguments(Command.WAIT).addObjects(count).addObjects(millis), deadline);
         } catch (JedisDataException e) {
             if (!String.valueOf(e.getMessage()).startsWith("NOPERM")) {
                 throw new JedisConnectionException("the WAIT for replicas failed: " + e.getMessage(), e);

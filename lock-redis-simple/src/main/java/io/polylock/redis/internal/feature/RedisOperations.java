@@ -60,7 +60,7 @@ public final class RedisOperations {
         Script.Call call = request.isRead() ? calls.acquireRead(request, position) : calls.acquire(request, position);
         return new RedisOperation<>(call, QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> {
             Acquisition acquisition = replies.acquisition(reply, request.name(), place);
-            answered(position);
+            answered(request, position, reply);
             if (acquisition instanceof Acquisition.Contended && signals.isEmpty()) {
                 log.log(Level.INFO, polling);
             }
@@ -122,7 +122,7 @@ public final class RedisOperations {
                 request.answerWithin(),
                 (reply, place) -> {
                     Vote.Join vote = replies.join(reply, request.name(), place);
-                    answered(position);
+                    answered(request, position, reply);
                     return vote;
                 });
     }
@@ -159,7 +159,10 @@ public final class RedisOperations {
         return signals.flatMap(each -> each.queuePosition(request.name()));
     }
 
-    private void answered(Optional<QueuePosition> position) {
+    private void answered(LockRequest request, Optional<QueuePosition> position, Object reply) {
+        if (LockReplies.isForeignHolder(reply)) {
+            signals.ifPresent(each -> each.foreignHolderSeen(request.name()));
+        }
         signals.ifPresent(each -> position.ifPresent(each::answered));
     }
 }

@@ -43,6 +43,10 @@ public final class LockScripts {
     /** The Lua pattern for the value of a lock that readers hold. It captures the id of their group. */
     static final String GROUP_ID = "'^(%x+) shared %x+=%d'";
 
+    /** The reply for an exclusive holder with the TTL {@code left}. It is foreign unless the companion key names it. */
+    static final String HOLDER_REPLY =
+            "(string.match(read(KEYS[2], '') or '', '^%d+ (%x+) ') == string.sub(held, 1, 8) and left or -1000 - left)";
+
     /** Computes the fencing token of a grant, without a write. Needs {@code held}, the value of the lock key. */
     static final String NEXT_TOKEN =
             """
@@ -176,7 +180,8 @@ public final class LockScripts {
      * Acquires a lock.
      * KEYS: 1 lock, 2 companion; if this backend waits for the lock, also 3 waiting list.
      * ARGV: 1 owner token, 2 TTL in ms, 3 label; if this backend waits, also 4 its channel, 5 command that adds it to the list.
-     * Returns the fencing token as text, or the remaining TTL of the holder in ms as a number; -1 for a group of readers.
+     * Returns the fencing token as text, or the remaining TTL of the holder in ms as a number; -1 for a group of readers, and
+     * -1000 minus that TTL for a holder of another program.
      */
     public static final Script ACQUIRE = Script.of(
                     RETENTION,
@@ -190,10 +195,11 @@ public final class LockScripts {
               if ARGV[4] then
                 add_waiter(ARGV[4], ARGV[5])
               end
-              return string.find(held, GROUP_ID) and -1 or left
+              return string.find(held, GROUP_ID) and -1 or HOLDER_REPLY
             end
             """
-                            .replace("GROUP_ID", GROUP_ID),
+                            .replace("GROUP_ID", GROUP_ID)
+                            .replace("HOLDER_REPLY", HOLDER_REPLY),
                     NEXT_TOKEN,
                     GRANT,
                     "return token_text")

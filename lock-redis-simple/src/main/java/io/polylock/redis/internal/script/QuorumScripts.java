@@ -46,7 +46,7 @@ final class QuorumScripts {
               if ARGV[7] then
                 add_waiter(ARGV[5], ARGV[6])
               end
-              return left
+              return #held == 32 and not string.find(held, '%X') and left or -1000 - left
             end
             """,
                     LockScripts.NEXT_TOKEN,

@@ -57,9 +57,11 @@ final class ReadScripts {
                     ReaderGroups.MEMBERS,
                     """
             if held and not group then
-              return contended(redis.call('pttl', KEYS[1]))
+              local left = redis.call('pttl', KEYS[1])
+              return contended(HOLDER_REPLY)
             end
-            """,
+            """
+                            .replace("HOLDER_REPLY", LockScripts.HOLDER_REPLY),
                     ReaderGroups.REQUIRE_ADMISSION,
                     ReaderGroups.GRANT,
                     "if starts then",

@@ -69,14 +69,14 @@ public final class Script {
 
         private CommandArguments command(Command command, byte[] textOrDigest) {
             // keys are added as plain arguments, because Jedis would compute the cluster slot of each declared key
-            CommandArguments built = new CommandArguments(command).add(raw(textOrDigest));
+            CommandArguments built = new CommandArguments(command).addObjects(raw(textOrDigest));
             if (keys.size() < KEY_COUNTS.size()) {
-                built.add(KEY_COUNTS.get(keys.size()));
+                built.addObjects(KEY_COUNTS.get(keys.size()));
             } else {
-                built.add(keys.size());
+                built.addObjects(keys.size());
             }
-            keys.forEach(key -> built.add(raw(key.getBytes(UTF_8))));
-            arguments.forEach(argument -> built.add(raw(argument.getBytes(UTF_8))));
+            keys.forEach(key -> built.addObjects(raw(key.getBytes(UTF_8))));
+            arguments.forEach(argument -> built.addObjects(raw(argument.getBytes(UTF_8))));
             return built;
         }
     }

@@ -64,8 +64,9 @@ public final class SentinelClient implements Sentinel {
         try {
             connection.setDeadline(deadline);
             for (String subcommand : subcommands) {
-                connection.send(
-                        new CommandArguments(Command.SENTINEL).add(subcommand).add(service));
+                connection.send(new CommandArguments(Command.SENTINEL)
+                        .addObjects(subcommand)
+                        .addObjects(service));
             }
             List<Object> replies = new ArrayList<>();
             while (replies.size() < subcommands.length) {

@@ -36,6 +36,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     private static final Duration TIME_TO_ASK = Duration.ofMillis(10);
 
     private final RedisKeys keys;
+    private final RecentValues<Boolean> foreignHolders = new RecentValues<>();
     private final ScriptCalls calls;
     private final ReplyParser replies;
     private final ClosableScriptExecutor executor;
@@ -83,6 +84,16 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
             end(name, subscription);
             throw e;
         }
+    }
+
+    @Override
+    public boolean hasForeignHolder(LockName name) {
+        return foreignHolders.get(name).isPresent();
+    }
+
+    /** Records that a request has found the lock held by another program. */
+    public void foreignHolderSeen(LockName name) {
+        foreignHolders.set(name, Optional.of(true));
     }
 
     @Override

@@ -62,6 +62,7 @@ public final class RedissonInternals {
     private static final Pattern CLIENT_NAME = Pattern.compile("[!-~]*");
 
     private final Redisson client;
+    private final MappedKeys keys;
     private final Config config;
 
     /** A command that Redisson does not send again if the answer is missing. */
@@ -94,6 +95,7 @@ public final class RedissonInternals {
     private RedissonInternals(Redisson client) {
         this.client = client;
         this.config = client.getConfig();
+        this.keys = new MappedKeys(name -> ((RedissonObject) client.getLock(name.value())).getRawName());
     }
 
     /**
@@ -119,7 +121,11 @@ public final class RedissonInternals {
 
     /** The key at which an {@code RLock} of this name has its record. */
     public String key(LockName name) {
-        return ((RedissonObject) client.getLock(name.value())).getRawName();
+        return keys.of(name);
+    }
+
+    public MappedKeys keys() {
+        return keys;
     }
 
     /** True if {@code RLock}s publish their releases with sharded pub/sub. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.client;
 
+import io.polylock.internal.support.redis.OneTimeLog;
 import java.lang.reflect.Field;
 import java.util.concurrent.atomic.AtomicReference;
 import org.redisson.connection.ConnectionManager;
@@ -11,6 +12,8 @@ import org.redisson.connection.SentinelConnectionManager;
  * client that starts while the master is down would try that server for ever.
  */
 final class RememberedMaster {
+
+    private static final OneTimeLog LOG = new OneTimeLog();
 
     private RememberedMaster() {}
 
@@ -30,6 +33,8 @@ final class RememberedMaster {
             manager.getServiceManager().getConfig().getSlaveAddresses().clear();
         } catch (ReflectiveOperationException | RuntimeException otherVersion) {
             failure.addSuppressed(otherVersion);
+            LOG.warn(
+                    "with this version of Redisson, a lazy client that started while its master was down keeps trying that server; restart the application, and upgrade Polylock");
         }
     }
 }

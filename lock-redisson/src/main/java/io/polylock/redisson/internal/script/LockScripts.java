@@ -81,6 +81,17 @@ public final class LockScripts {
     /** The Lua text that follows the id of a group of readers in the name of its field. */
     static final String GROUP_SUFFIX = "'-0000-0000-0000-000000000000:0'";
 
+    /** A function that gives the reply for an exclusive holder. It is foreign unless the companion names it, or HKEYS is not permitted. */
+    static final String HOLDER_REPLY =
+            """
+            local function holder_reply()
+              local left, size = remaining_ttl(), kind == 'hash' and redis.pcall('hlen', KEYS[1])
+              local fields = type(size) == 'table' and size or size == 1 and redis.pcall('hkeys', KEYS[1]) or {''}
+              local is_own = fields.err or string.match(companion() or '', '^%d+ (%x+) ') == string.sub(fields[1], 1, 8)
+              return (is_own or type(left) == 'table') and left or -1000 - left
+            end
+            """;
+
     /** Sets {@code is_group}. Takes the id from the companion, because a user of plain locks may lack HLEN and HKEYS. */
     static final String IS_GROUP = "local group = string.match(companion() or '', '^%d+ (%x+) readers')\n"
             + "local is_group = group and is_held_by(group .. " + GROUP_SUFFIX + ")";
@@ -168,9 +179,10 @@ public final class LockScripts {
             "again = is_held_by(ARGV[1])",
             "if not again then",
             IS_GROUP,
+            HOLDER_REPLY,
             """
                 write_nothing()
-                return is_group and -1 or remaining_ttl()
+                return is_group and -1 or holder_reply()
               end
             end
             """,

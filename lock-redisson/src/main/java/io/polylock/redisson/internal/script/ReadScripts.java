@@ -45,6 +45,7 @@ public final class ReadScripts {
             ReaderGroups.MEMBERS,
             LockScripts.COMPANION,
             LockScripts.SIGNAL,
+            LockScripts.HOLDER_REPLY,
             """
             local retention = ARGV[3]
             local function contended(reply)
@@ -52,7 +53,7 @@ public final class ReadScripts {
               return reply
             end
             if kind ~= 'none' and not group then
-              return contended(remaining_ttl())
+              return contended(holder_reply())
             end
             """,
             ReaderGroups.REQUIRE_ADMISSION,

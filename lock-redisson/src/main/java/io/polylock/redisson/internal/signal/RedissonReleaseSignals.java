@@ -43,6 +43,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
     private static final Duration TIME_TO_ASK = Duration.ofMillis(10);
 
     private final RedissonInternals internals;
+    private final RecentValues<Boolean> foreignHolders = new RecentValues<>();
     private final ScriptCalls calls;
     private final ScriptExecutor executor;
     private final ChannelPermission permission;
@@ -94,6 +95,16 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
             throw e;
         }
         return () -> remove(name, channel, subscriber);
+    }
+
+    @Override
+    public boolean hasForeignHolder(LockName name) {
+        return foreignHolders.get(name).isPresent();
+    }
+
+    /** Records that a request has found the lock held by another program. */
+    public void foreignHolderSeen(LockName name) {
+        foreignHolders.set(name, Optional.of(true));
     }
 
     @Override

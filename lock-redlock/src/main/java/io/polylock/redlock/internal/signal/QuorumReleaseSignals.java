@@ -55,4 +55,10 @@ public record QuorumReleaseSignals(Quorum quorum) implements ReleaseSignals {
                 answers -> Optional.empty());
         return quorum.askAll(answerWithin, question).count(true) > 0;
     }
+
+    @Override
+    public boolean hasForeignHolder(LockName name) {
+        return quorum.nodes().stream()
+                .anyMatch(node -> node.feature(ReleaseSignals.class).hasForeignHolder(name));
+    }
 }

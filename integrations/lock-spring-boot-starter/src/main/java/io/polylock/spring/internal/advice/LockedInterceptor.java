@@ -3,6 +3,7 @@ package io.polylock.spring.internal.advice;
 
 import io.micrometer.observation.ObservationRegistry;
 import io.polylock.LockManager;
+import io.polylock.spring.LockTimeoutTranslator;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.call.Attempts;
 import io.polylock.spring.internal.call.BlockingCall;
@@ -40,6 +41,7 @@ public final class LockedInterceptor implements MethodInterceptor {
     private final SingletonSupplier<ObservationRegistry> observationRegistry;
     private final SingletonSupplier<SharedCaches> caches;
     private final SingletonSupplier<StaleData> staleData;
+    private final SingletonSupplier<LockTimeoutTranslator> translator;
 
     public LockedInterceptor(LockedMethods methods, CallFence fence, BeanFactory beans) {
         this.fence = fence;
@@ -50,6 +52,8 @@ public final class LockedInterceptor implements MethodInterceptor {
                 () -> beans.getBeanProvider(Transactions.class).getIfAvailable(() -> Transactions.NONE));
         this.observationRegistry = SingletonSupplier.of(
                 () -> beans.getBeanProvider(ObservationRegistry.class).getIfUnique(() -> ObservationRegistry.NOOP));
+        this.translator = SingletonSupplier.of(() -> beans.getBeanProvider(LockTimeoutTranslator.class)
+                .getIfAvailable(() -> (timeout, method, arguments) -> timeout));
         this.caches = SingletonSupplier.of(() -> beans.getBean(SharedCaches.class));
         this.staleData = SingletonSupplier.of(() -> beans.getBean(StaleData.class));
     }
@@ -72,7 +76,8 @@ public final class LockedInterceptor implements MethodInterceptor {
                 manager.obtain(),
                 observationRegistry.obtain(),
                 staleData.obtain(),
-                fence);
+                fence,
+                translator.obtain());
         caches.obtain().watchFor(call);
         return switch (method.resultKind()) {
             case MONO -> ReactiveCall.mono(call);

@@ -2,9 +2,7 @@
 package io.polylock.spring.internal.call;
 
 import io.polylock.Lease;
-import io.polylock.LeaseLostException;
 import io.polylock.spring.internal.support.LockThreads;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -77,17 +75,8 @@ public final class AsyncAcquisition {
     }
 
     private void release() {
-        List<LeaseLostException> losses = new ArrayList<>();
-        for (Lease lease : leases) {
-            try {
-                lease.close();
-            } catch (LeaseLostException lost) {
-                losses.add(lost);
-            }
-        }
-        if (!losses.isEmpty()) {
-            throw losses.get(0);
-        }
+        HeldLocks.releaseEach(
+                leases.stream().<Runnable>map(lease -> lease::close).toList());
     }
 
     /** Removes the minimum hold first, because no work has run. */

@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.call;
 
+import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.Leases;
 import io.polylock.LockTimeoutException;
+import io.polylock.ThreadLocks;
+import io.polylock.internal.support.ThreadHolds;
 import io.polylock.spring.internal.support.ThreadContext;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +60,7 @@ public record BlockingCall(LockedCall call, Transactions transactions) {
                 return Optional.empty();
             }
             Duration longest = joined.isEmpty() ? call.method().waitFor() : wait.remaining();
-            Leases leases = call.manager().acquireAll(missing, longest, call::configure);
-            return Optional.of(new HeldLocks(call, leases.all(), leases::close));
+            return Optional.of(acquire(missing, longest));
         } catch (ExecutionException e) {
             throw (LockTimeoutException) Objects.requireNonNull(e.getCause());
         } catch (InterruptedException e) {
@@ -67,6 +72,34 @@ public record BlockingCall(LockedCall call, Transactions transactions) {
             cancelled.initCause(e);
             throw cancelled;
         }
+    }
+
+    /** Shares the locks that the thread holds through {@link ThreadLocks}, and acquires the others. */
+    private HeldLocks acquire(Set<String> names, Duration wait) throws InterruptedException {
+        List<ThreadHolds.Offer> offers = names.stream()
+                .flatMap(name -> ThreadHolds.OF_THREAD_LOCKS.find(call.manager(), name).stream())
+                .toList();
+        List<Lease> leases = new ArrayList<>();
+        Set<String> others = new TreeSet<>(names);
+        for (ThreadHolds.Offer offer : offers) {
+            Lock again = ThreadLocks.of(call.manager(), call::configure)
+                    .lock(offer.lease().lockName());
+            again.lock(); // refuses another mode or number of permits, and a lease that is lost
+            try {
+                leases.add(offer.lease());
+                others.remove(offer.lease().lockName());
+            } finally {
+                again.unlock();
+            }
+        }
+        List<Runnable> releases = new ArrayList<>();
+        if (!others.isEmpty()) {
+            Leases acquired = call.manager().acquireAll(others, wait, call::configure);
+            leases.addAll(acquired.all());
+            releases.add(acquired::close);
+        }
+        offers.forEach(offer -> releases.add(offer.sharing().get()));
+        return new HeldLocks(call, leases, () -> HeldLocks.releaseEach(releases));
     }
 
     private static boolean isNewToTransaction(HeldLocks locks) {

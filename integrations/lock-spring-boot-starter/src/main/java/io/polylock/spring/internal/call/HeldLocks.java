@@ -6,11 +6,13 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
+import io.polylock.internal.support.ThreadHolds;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;
 import io.polylock.spring.internal.support.LockThreads;
 import io.polylock.spring.internal.support.ThreadContext;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -183,6 +185,15 @@ public final class HeldLocks {
         work.add(new Work(more, names));
     }
 
+    /** Lets {@link io.polylock.ThreadLocks} keep the locks until its last unlock. */
+    ThreadHolds.Offer offer(Lease lease) {
+        return new ThreadHolds.Offer(lease, settingsOf(lease.lockName()).permits(), () -> {
+            CompletableFuture<Boolean> unlocked = new CompletableFuture<>();
+            keepFor(unlocked, List.of());
+            return () -> unlocked.complete(true);
+        });
+    }
+
     /** Returns the running work that needs one of the names, unless that lock is held for reading. */
     Stream<CompletableFuture<?>> workOn(Collection<String> names) {
         List<String> exclusive = names.stream()
@@ -259,5 +270,20 @@ public final class HeldLocks {
     public static CompletableFuture<Void> endOf(Stream<CompletableFuture<?>> work) {
         return CompletableFuture.allOf(work.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(failure -> null);
+    }
+
+    /** Runs all releases, and then throws the first loss. */
+    static void releaseEach(List<Runnable> releases) {
+        List<LeaseLostException> losses = new ArrayList<>();
+        for (Runnable each : releases) {
+            try {
+                each.run();
+            } catch (LeaseLostException lost) {
+                losses.add(lost);
+            }
+        }
+        if (!losses.isEmpty()) {
+            throw losses.get(0);
+        }
     }
 }

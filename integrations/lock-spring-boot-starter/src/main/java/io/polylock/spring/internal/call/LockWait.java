@@ -20,6 +20,7 @@ public final class LockWait {
 
     private static final Log LOG = LogFactory.getLog(Locked.class);
 
+    private final LockedCall call;
     private final LockedMethod method;
     private final Set<String> names;
     private final Attempts attempts;
@@ -28,6 +29,7 @@ public final class LockWait {
 
     /** Starts the wait. The parent is the observation of the caller, if the thread does not know it. */
     public LockWait(LockedCall call, Optional<Observation> parent) {
+        this.call = call;
         this.method = call.method();
         this.names = call.names();
         this.attempts = call.attempts();
@@ -85,7 +87,7 @@ public final class LockWait {
         }
         observation.error(failure);
         end(failure instanceof LockTimeoutException ? "timeout" : "failed");
-        throw failure;
+        throw failure instanceof LockTimeoutException timeout ? call.translate(timeout) : failure;
     }
 
     private void end(String outcome) {

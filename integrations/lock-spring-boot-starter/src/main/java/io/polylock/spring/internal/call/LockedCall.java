@@ -4,9 +4,13 @@ package io.polylock.spring.internal.call;
 import io.micrometer.observation.ObservationRegistry;
 import io.polylock.DistributedLock;
 import io.polylock.LockManager;
+import io.polylock.LockTimeoutException;
+import io.polylock.spring.LockTimeoutTranslator;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;
+import io.polylock.spring.internal.method.LockedMethods;
+import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -15,6 +19,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+import org.springframework.aop.support.AopUtils;
 
 /** One call of a {@link Locked} method, and the locks that it needs. */
 public record LockedCall(
@@ -25,7 +30,8 @@ public record LockedCall(
         LockManager manager,
         ObservationRegistry observationRegistry,
         StaleData staleData,
-        CallFence fence) {
+        CallFence fence,
+        LockTimeoutTranslator translator) {
 
     private static final String INNER_ADVICE = LockedCall.class.getName();
 
@@ -70,6 +76,12 @@ public record LockedCall(
 
     private static String earlyRelease(String cause, String remedy) {
         return "may release its lock before its work has ended, because " + cause + ": " + remedy;
+    }
+
+    /** Work without an annotation has no method for the translator. */
+    RuntimeException translate(LockTimeoutException timeout) {
+        Method ofBean = AopUtils.getMostSpecificMethod(invocation.getMethod(), LockedMethods.targetTypeOf(invocation));
+        return method.locks().isEmpty() ? timeout : translator.translate(timeout, ofBean, invocation.getArguments());
     }
 
     /** Sets the advice that runs directly around the method, inside its transaction. */

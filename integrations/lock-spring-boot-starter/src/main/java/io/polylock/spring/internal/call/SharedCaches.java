@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.OneTimeWarnings;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.PrivateMembers;
 import java.lang.reflect.AccessibleObject;
 import java.util.Collection;
 import java.util.Collections;
@@ -107,6 +108,10 @@ public final class SharedCaches implements BeanPostProcessor, SmartInitializingS
             add(part);
             return;
         }
+        if (part.getClass().getPackageName().equals(ClassUtils.getPackageName(WRITER)) && isWriter(part)) {
+            PrivateMembers.warnOfMissing(
+                    DEFAULT_WRITER, "a release may not wait for the writes of a cache: make them immediate");
+        }
         ReflectionUtils.doWithFields(
                 part.getClass(),
                 field -> Stream.of(partsOf(field.get(part))).forEach(each -> find(each, seen)),
@@ -124,12 +129,11 @@ public final class SharedCaches implements BeanPostProcessor, SmartInitializingS
     }
 
     private static boolean mayHaveWriter(Object part) {
-        return part instanceof CacheManager
-                || part instanceof Cache
-                || part instanceof CacheResolver
-                || Stream.of(ClassUtils.getAllInterfaces(part))
-                        .map(Class::getName)
-                        .anyMatch(WRITER::equals);
+        return part instanceof CacheManager || part instanceof Cache || part instanceof CacheResolver || isWriter(part);
+    }
+
+    private static boolean isWriter(Object part) {
+        return Stream.of(ClassUtils.getAllInterfaces(part)).map(Class::getName).anyMatch(WRITER::equals);
     }
 
     private synchronized void add(Object writer) {

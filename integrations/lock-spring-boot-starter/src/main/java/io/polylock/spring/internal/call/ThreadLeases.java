@@ -3,6 +3,7 @@ package io.polylock.spring.internal.call;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.internal.support.ThreadHolds;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.ThreadContext;
 import java.util.ArrayDeque;
@@ -27,6 +28,7 @@ public final class ThreadLeases {
 
     // Concurrent, because a JTA transaction may end on another thread.
     private final Map<Key, HeldLocks> held = new ConcurrentHashMap<>();
+    private final Map<Key, Runnable> withdrawals = new ConcurrentHashMap<>();
     private final Set<Key> lost = ConcurrentHashMap.newKeySet();
     private final Deque<List<HeldLocks>> ofRunningCalls = new ArrayDeque<>();
     private final Deque<CallLeases> calls = new ArrayDeque<>();
@@ -88,6 +90,7 @@ public final class ThreadLeases {
         for (Lease lease : locks.leases()) {
             Key key = new Key(locks.manager(), lease.lockName());
             held.put(key, locks);
+            withdrawals.put(key, ThreadHolds.OF_ANNOTATIONS.add(locks.manager(), locks.offer(lease)));
             lease.onLost(cause -> reported.add(key));
         }
         OF_THREAD.set(this);
@@ -98,6 +101,7 @@ public final class ThreadLeases {
             Key key = new Key(locks.manager(), lease.lockName());
             held.remove(key, locks);
             lost.remove(key);
+            Optional.ofNullable(withdrawals.remove(key)).ifPresent(Runnable::run);
         }
         leaveThreadIfEmpty();
     }

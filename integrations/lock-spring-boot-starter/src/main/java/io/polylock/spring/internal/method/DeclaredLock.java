@@ -9,14 +9,14 @@ import org.aopalliance.intercept.MethodInvocation;
 /**
  * The locks that one {@link Locked} annotation names.
  *
- * @param name the fixed part of the lock names
+ * @param name the fixed part of the lock names; empty if the key is the whole name
  * @param key the variable part
  */
 record DeclaredLock(String name, Optional<LockKey> key, LockSettings settings) {
 
     List<String> namesFor(MethodInvocation call) {
         return key.map(expression -> expression.valuesFor(call).stream()
-                        .map(value -> name + "/" + value)
+                        .map(value -> name.isEmpty() ? value : name + "/" + value)
                         .toList())
                 .orElseGet(() -> List.of(name));
     }

@@ -152,7 +152,9 @@ public final class LockedMethodReader {
                     "remove permits, or remove mode = READ");
         }
         return new DeclaredLock(
-                name(annotation.value(), declaration.toString()),
+                annotation.value().isEmpty() && resolve(annotation.key()).isPresent()
+                        ? ""
+                        : name(annotation.value(), declaration.toString()),
                 resolve(annotation.key()).map(key -> new LockKey(declaration, key, beans)),
                 new LockSettings(
                         ttl,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.store;
 
+import io.polylock.spring.internal.support.PrivateMembers;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 
@@ -22,8 +22,12 @@ public record MongoEventLoops(DefaultSingletonBeanRegistry beans) implements Bea
     public Object postProcessBeforeInitialization(Object bean, String name) {
         Object customizer = CLIENTS.contains(name) ? beans.getSingleton(CUSTOMIZER) : null;
         if (customizer != null) {
-            DirectFieldAccessor fields = new DirectFieldAccessor(customizer);
-            if (fields.isReadableProperty(FIELD) && fields.getPropertyValue(FIELD) instanceof ExecutorService loops) {
+            if (PrivateMembers.read(
+                                    customizer,
+                                    FIELD,
+                                    "the threads of MongoDB's client may keep the JVM alive: end it with System.exit")
+                            .orElse(null)
+                    instanceof ExecutorService loops) {
                 // Both are destroyed after the client, and so after the manager.
                 beans.registerDisposableBean(name + "#" + FIELD, loops::shutdown);
                 beans.registerDependentBean(CUSTOMIZER, name);

@@ -77,6 +77,7 @@ public final class MongoOfApplication {
     private LockBackend open(MongoClient application, String database) {
         properties.requireNoKeyPrefix("lock-mongodb");
         requireClientInUse();
+        MongoLockBackend.of(application.getDatabase(database)).close(); // refuses an old driver
         MongoClient client = properties.sharePool() ? application : copy(application);
         return MongoLockBackend.of(
                 client.getDatabase(database), new MongoOptions(properties.collection(), properties.retention()));

@@ -23,9 +23,11 @@ import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
+import org.springframework.util.ClassUtils;
 import redis.clients.jedis.DefaultRedisCredentials;
 import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.RedisCredentials;
@@ -84,11 +86,15 @@ public final class RedisOfApplication {
     @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 3.5
     private static RedisLockBackendFactory withProviderOf(JedisConnectionFactory factory) {
         RedisLockBackendFactory backends = new RedisLockBackendFactory();
-        if (factory.getClientConfiguration().getCustomizer().isPresent()
+        // Spring Boot 3.3 has no customizers, and Jedis 5 has no manager of tokens.
+        if (ClassUtils.hasMethod(JedisClientConfiguration.class, "getCustomizer")
+                && factory.getClientConfiguration().getCustomizer().isPresent()
                 && new DirectFieldAccessor(factory).getPropertyValue("clientConfig")
                         instanceof JedisClientConfig client) {
             return backends.withCredentials(
-                    Objects.requireNonNullElse(client.getAuthXManager(), client.getCredentialsProvider()));
+                    ClassUtils.hasMethod(JedisClientConfig.class, "getAuthXManager")
+                            ? Objects.requireNonNullElse(client.getAuthXManager(), client.getCredentialsProvider())
+                            : client.getCredentialsProvider());
         }
         return backends;
     }

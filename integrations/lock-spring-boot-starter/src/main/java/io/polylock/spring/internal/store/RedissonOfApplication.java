@@ -5,6 +5,7 @@ import io.polylock.redisson.RedissonLockBackend;
 import io.polylock.spi.LockBackend;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.PrivateMembers;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.apache.commons.logging.LogFactory;
@@ -12,7 +13,6 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.BaseMasterSlaveServersConfig;
 import org.redisson.config.Config;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 
 /** Opens the backend on a small client with the settings of the application's, whose blocking commands can use up its pool. */
@@ -48,16 +48,15 @@ public final class RedissonOfApplication {
         daemons.setDaemon(true);
         ExecutorService threads = Executors.newCachedThreadPool(daemons);
         Redisson client = (Redisson) Redisson.create(config.setExecutor(threads).setNettyExecutor(threads));
-        try {
-            // Redisson has no setting for the thread of its timer, which a lazy client has not started yet.
-            if (new DirectFieldAccessor(client.getServiceManager().getTimer()).getPropertyValue("workerThread")
-                    instanceof Thread timer) {
-                timer.setDaemon(true);
-            }
-        } catch (RuntimeException e) {
-            LogFactory.getLog(Locked.class)
-                    .debug("The timer of Redisson keeps the JVM alive until the context closes", e);
-        }
+        // Redisson has no setting for the thread of its timer, which a lazy client has not started yet.
+        PrivateMembers.read(
+                        client.getServiceManager().getTimer(),
+                        "workerThread",
+                        "the timer of Redisson keeps the JVM alive: close the application context")
+                .filter(Thread.class::isInstance)
+                .map(Thread.class::cast)
+                .filter(timer -> !timer.isAlive())
+                .ifPresent(timer -> timer.setDaemon(true));
         connections.own(client, RedissonClient::shutdown);
         connections.own(threads, ExecutorService::shutdown);
         return client;

@@ -7,6 +7,7 @@ import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
@@ -83,6 +84,11 @@ final class ReopeningBackend implements LockBackend {
     @Override
     public Acquisition tryAcquire(LockRequest request) {
         return (Acquisition) send(backend -> backend.tryAcquire(request));
+    }
+
+    @Override
+    public void checkCaller(LockName name) {
+        current.checkCaller(name);
     }
 
     @Override

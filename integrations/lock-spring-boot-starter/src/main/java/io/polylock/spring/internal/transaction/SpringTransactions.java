@@ -5,19 +5,18 @@ import io.polylock.spring.Locked;
 import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.call.Transactions;
 import io.polylock.spring.internal.method.LockedMethods;
+import io.polylock.spring.internal.support.PrivateMembers;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.mybatis.spring.SqlSessionHolder;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.TransactionDefinition;
@@ -46,6 +45,16 @@ public final class SpringTransactions implements Transactions {
     private static final String LOCK_FIRST = "put all @Locked annotations on the method that begins the transaction";
 
     private final TransactionAttributeSource attributes = new AnnotationTransactionAttributeSource(false);
+
+    public SpringTransactions() {
+        if (!HAS_MONGODB
+                && isPresent(
+                        "com.mongodb.client.ClientSession",
+                        "org.springframework.data.mongodb.MongoTransactionManager")) {
+            PrivateMembers.warnOfMissing(
+                    MongoSnapshots.HOLDER, "it does not notice a stale snapshot of MongoDB: " + LOCK_FIRST);
+        }
+    }
 
     private static boolean isPresent(String... classes) {
         return Stream.of(classes)
@@ -106,9 +115,12 @@ public final class SpringTransactions implements Transactions {
         }
         for (Connection connection : Jdbc.connections(resources.stream()).toList()) {
             try {
-                DirectFieldAccessor fields = new DirectFieldAccessor(transaction);
-                if (fields.isReadableProperty(RESTORES_AUTO_COMMIT)
-                        && Objects.equals(fields.getPropertyValue(RESTORES_AUTO_COMMIT), true)) {
+                if (transaction.getClass().getName().startsWith("org.springframework.jdbc.")
+                        && PrivateMembers.read(
+                                        transaction,
+                                        RESTORES_AUTO_COMMIT,
+                                        "the writes of a transactional event listener may follow the release of their lock: use REQUIRES_NEW there")
+                                .equals(Optional.of(true))) {
                     connection.commit();
                 }
             } catch (SQLException e) {

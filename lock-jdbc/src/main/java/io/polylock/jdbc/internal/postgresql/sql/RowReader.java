@@ -14,11 +14,13 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /** Converts the rows that the statements return. */
 public final class RowReader {
 
     private static final double MICROS_PER_SECOND = 1e6;
+    private static final Pattern OWNER_TOKEN = Pattern.compile("[0-9a-f]{32}");
 
     private RowReader() {}
 
@@ -47,6 +49,14 @@ public final class RowReader {
         return row.getBoolean("granted") || row.getDouble("remaining") > 0
                 ? exclusiveAcquisition(row)
                 : Optional.empty();
+    }
+
+    public static boolean hasForeignHolder(ResultSet row) throws SQLException {
+        String holder = row.getString("holder");
+        return holder != null
+                && !OWNER_TOKEN.matcher(holder).matches()
+                && !GroupFormat.isGroup(holder)
+                && row.getDouble("remaining") > 0;
     }
 
     public static Ownership ownership(ResultSet row) throws SQLException {

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.guide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.polylock.DistributedLock;
+import io.polylock.Leadership;
+import io.polylock.Lease;
+import io.polylock.LeaseLostException;
+import io.polylock.LockBackendException;
+import io.polylock.LockManager;
+import io.polylock.LockTimeoutException;
+import io.polylock.ManagerOptions;
+import io.polylock.servers.testing.TestManagers;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The calls of docs/usage.md, and the recipes that need no database. */
+class UsageTest {
+
+    @AutoClose
+    private final LockManager locks = TestManagers.open("memory:" + UUID.randomUUID());
+
+    private final Invoices invoices = new Invoices(locks);
+
+    // snippet: try
+    String cleanUp() throws InterruptedException {
+        Optional<Lease> attempt = locks.lock("cleanup").tryAcquire(); // or tryAcquire(Duration.ofSeconds(5))
+        if (attempt.isEmpty()) {
+            return "another process is cleaning up";
+        }
+        try (Lease lease = attempt.get()) {
+            return "cleaned up under " + lease.lockName();
+        }
+    }
+    // end
+
+    // snippet: failures
+    String sendOrExplain(long order) {
+        try {
+            return invoices.send(order);
+        } catch (LockTimeoutException e) {
+            return "not sent: another process works on this order";
+        } catch (LockBackendException e) {
+            return "not sent: the store of the locks has failed";
+        } catch (LeaseLostException e) {
+            return "sent, but another process may have sent it too";
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return "not sent: the thread was interrupted";
+        }
+    }
+    // end
+
+    // snippet: double-submit
+    boolean submit(String user, Runnable order) throws InterruptedException {
+        Optional<Lease> first = locks.lock("submits/" + user)
+                .withMinHold(Duration.ofSeconds(10))
+                .tryAcquire();
+        try {
+            first.ifPresent(lease -> order.run());
+            return first.isPresent();
+        } finally {
+            first.ifPresent(Lease::close);
+        }
+    }
+    // end
+
+    @Test
+    void aSingleAttemptHasTwoResults() throws InterruptedException {
+        assertThat(cleanUp()).isEqualTo("cleaned up under cleanup");
+        locks.lock("cleanup").run(Duration.ZERO, lease -> assertThat(cleanUp()).startsWith("another"));
+    }
+
+    @Test
+    void aCallRunsItsWorkOrSaysWhyNot() {
+        assertThat(sendOrExplain(42)).isEqualTo("sent invoice 42");
+        Thread.currentThread().interrupt();
+        assertThat(sendOrExplain(42)).endsWith("interrupted");
+        assertThat(Thread.interrupted()).isTrue();
+    }
+
+    @Test
+    void aSecondSubmitIsRefusedAlsoAfterAFailure() throws InterruptedException {
+        assertThat(submit("ann", () -> {})).isTrue();
+        assertThat(submit("ann", () -> fail("has run twice"))).isFalse();
+
+        assertThatExceptionOfType(ArithmeticException.class)
+                .isThrownBy(() -> submit("bob", () -> {
+                    throw new ArithmeticException();
+                }));
+        assertThat(submit("bob", () -> {})).isFalse();
+    }
+
+    @Test
+    void aLockHasOptionsAndAsynchronousCalls() {
+        // snippet: options
+        DistributedLock export = locks.lock("export")
+                .withTtl(Duration.ofSeconds(10)) // a crashed holder blocks the others for up to 10 s
+                .withMaxHold(Duration.ofMinutes(5)); // a holder that hangs loses its lease after 5 minutes
+        // end
+        // snippet: async
+        CompletableFuture<String> file =
+                export.callAsync(Duration.ofSeconds(5), lease -> CompletableFuture.supplyAsync(() -> "export.csv"));
+        // end
+
+        assertThat(file.join()).isEqualTo("export.csv");
+        assertThat(locks.holder("export")).isEmpty();
+    }
+
+    @Test
+    void aManagerHasOptions() throws InterruptedException {
+        String url = "memory:options";
+        // snippet: manager
+        ManagerOptions options = ManagerOptions.DEFAULTS.withLabel("billing-7").withAnswerWithin(Duration.ofSeconds(5));
+        LockManager manager = LockManager.open(url, options);
+        // end
+
+        try (manager;
+                Lease lease = manager.lock("a").acquire(Duration.ZERO)) {
+            assertThat(manager.holder(lease.lockName()).orElseThrow().label()).contains("billing-7");
+        }
+    }
+
+    @Test
+    void aWorkerLeadsUntilItIsClosed() throws InterruptedException {
+        SynchronousQueue<Runnable> jobs = new SynchronousQueue<>();
+        // snippet: single-worker
+        Leadership worker = locks.lock("outbox").lead(lease -> {
+            while (lease.isHeld()) {
+                jobs.take().run();
+            }
+        });
+        // end
+
+        try (worker) {
+            assertThat(jobs.offer(() -> {}, 30, TimeUnit.SECONDS)).isTrue();
+            assertThat(locks.holder("outbox")).isPresent();
+        }
+    }
+}

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package com.example.migrating;
+
+import com.baomidou.lock.LockInfo;
+import com.baomidou.lock.LockTemplate;
+import com.baomidou.lock.executor.RedisTemplateLockExecutor;
+import com.baomidou.lock.spring.boot.autoconfigure.Lock4jProperties;
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.LockManager;
+import io.polylock.ThreadLocks;
+import io.polylock.servers.PostgresServer;
+import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.TestManagers;
+import io.polylock.shedlock.MigratingLockProvider;
+import io.polylock.shedlock.PolylockLockProvider;
+import io.polylock.spring.Locked;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+import javax.sql.DataSource;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.redisson.Redisson;
+import org.redisson.api.RLock;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.integration.jdbc.lock.DefaultLockRepository;
+import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
+import org.springframework.integration.redis.util.RedisLockRegistry;
+import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+
+@Tag("gate")
+class MigratingIT {
+
+    private static final Duration WAIT = Duration.ofSeconds(30);
+
+    private final RedisServer server = RedisServer.start();
+    private final LettuceConnectionFactory connections = new LettuceConnectionFactory(server.host(), server.port());
+
+    @BeforeEach
+    void connect() {
+        connections.start();
+    }
+
+    @AfterEach
+    void close() {
+        connections.destroy();
+        server.close();
+    }
+
+    @EnableAutoConfiguration
+    static class Stock {
+
+        // snippet: from-rlock-after
+        @Locked(key = "'stock:' + #id", waitFor = "30s") // without a value, the key is the whole name
+        public void change(long id, Runnable work) {
+            work.run();
+        }
+        // end
+    }
+
+    @Test
+    void fromAnAspectOnRLock() throws Exception {
+        Config config = new Config().setNettyThreads(2);
+        config.useSingleServer().setAddress(server.url());
+        RedissonClient redisson = Redisson.create(config);
+        try {
+            besideTheStarter("RLock", server.url().replace("redis:", "redisson:"), (id, work) -> {
+                // snippet: from-rlock-before
+                RLock lock = redisson.getLock("stock:" + id); // in the aspect
+                if (!lock.tryLock(30, TimeUnit.SECONDS)) {
+                    throw new IllegalStateException("busy");
+                }
+                try {
+                    work.run();
+                } finally {
+                    lock.unlock();
+                }
+                // end
+            });
+        } finally {
+            redisson.shutdown();
+        }
+    }
+
+    @Test
+    void fromLock4j() throws Exception {
+        LockTemplate lock4j = new LockTemplate();
+        lock4j.setProperties(new Lock4jProperties());
+        lock4j.setExecutors(
+                List.of(new RedisTemplateLockExecutor(new StringRedisTemplate(connections), new Lock4jProperties())));
+        lock4j.afterPropertiesSet();
+
+        besideTheStarter("lock4j", server.url() + "?prefix=lock4j:", (id, work) -> {
+            // snippet: from-lock4j-before
+            LockInfo lock = Objects.requireNonNull(lock4j.lock("lock4j:stock:" + id, 30_000, 30_000), "busy");
+            try {
+                work.run();
+            } finally {
+                lock4j.releaseLock(lock);
+            }
+            // end
+        });
+    }
+
+    @Test
+    void fromSetNx() throws Exception {
+        StringRedisTemplate redis = new StringRedisTemplate(connections);
+        Deployment.Instance old = (id, work) -> {
+            // snippet: from-set-nx-before
+            while (!Objects.equals(redis.opsForValue().setIfAbsent("shop:stock:" + id, "locked", WAIT), true)) {
+                LockSupport.parkNanos(50_000_000);
+            }
+            try {
+                work.run();
+            } finally {
+                redis.delete("shop:stock:" + id);
+            }
+            // end
+        };
+        try (LockManager locks = TestManagers.open(server.url() + "?prefix=shop:")) {
+            Deployment.assertSharesTheLock("SET NX", old, (id, work) -> {
+                // snippet: from-set-nx-after
+                locks.lock("stock:" + id).run(WAIT, lease -> work.run()); // on redis://host:6379?prefix=shop:
+                // end
+            });
+        }
+    }
+
+    @Test
+    void fromRedisLockRegistry() throws Exception {
+        try (LockManager locks = TestManagers.open(server.url() + "?prefix=shop:")) {
+            // snippet: from-redis-registry
+            RedisLockRegistry before = new RedisLockRegistry(connections, "shop");
+
+            ThreadLocks threadLocks = ThreadLocks.of(locks); // on redis://host:6379?prefix=shop:
+            LockRegistry<Lock> after = key -> threadLocks.lock(key.toString());
+            // end
+            Deployment.assertSharesTheLock("RedisLockRegistry", instanceOn(before), instanceOn(after));
+            before.destroy();
+        }
+    }
+
+    @Test
+    void fromJdbcLockRegistry() throws Exception {
+        try (PostgresServer database = PostgresServer.start();
+                HikariDataSource pool = new HikariDataSource();
+                LockManager locks = TestManagers.open(database.url() + "&polylock.createTable=true");
+                LockManager last = TestManagers.open(database.url())) {
+            pool.setJdbcUrl(database.url());
+            new ResourceDatabasePopulator(
+                            new ClassPathResource("org/springframework/integration/jdbc/schema-postgresql.sql"))
+                    .execute(pool);
+            JdbcLockRegistry registry = registryOn(pool);
+            Deployment.Instance both = (id, work) -> {
+                // snippet: both-locks
+                Lock old = registry.obtain("stock:" + id);
+                old.lockInterruptibly(); // always the old lock first
+                try {
+                    locks.lock("stock:" + id).run(WAIT, lease -> work.run()); // only this line stays in the end
+                } finally {
+                    old.unlock();
+                }
+                // end
+            };
+
+            Deployment.assertSharesTheLock("JdbcLockRegistry, first step", instanceOn(registryOn(pool)), both);
+            Deployment.assertSharesTheLock("JdbcLockRegistry, second step", both, (id, work) -> last.lock("stock:" + id)
+                    .run(WAIT, lease -> work.run()));
+        }
+    }
+
+    @Test
+    void fromShedLock() throws Exception {
+        try (LockManager locks = TestManagers.open(server.url())) {
+            // snippet: from-shedlock
+            LockProvider before = new RedisLockProvider(connections);
+            LockProvider firstDeployment = new MigratingLockProvider(before, new PolylockLockProvider(locks));
+            LockProvider secondDeployment = new PolylockLockProvider(locks);
+            // end
+            Deployment.assertSharesTheLock("ShedLock, first step", jobOn(before), jobOn(firstDeployment));
+            Deployment.assertSharesTheLock("ShedLock, second step", jobOn(firstDeployment), jobOn(secondDeployment));
+        }
+    }
+
+    private static void besideTheStarter(String way, String url, Deployment.Instance old) throws Exception {
+        try (var application =
+                SpringApplication.run(Stock.class, "--polylock.url=" + url, "--polylock.answer-within=30s")) {
+            Deployment.assertSharesTheLock(way, old, application.getBean(Stock.class)::change);
+        }
+    }
+
+    private static Deployment.Instance instanceOn(LockRegistry<?> registry) {
+        return (id, work) -> registry.executeLocked("stock:" + id, () -> work.run());
+    }
+
+    private static Deployment.Instance jobOn(LockProvider provider) {
+        return (id, work) -> provider.lock(new LockConfiguration(Instant.now(), "stock:" + id, WAIT, Duration.ZERO))
+                .ifPresent(lock -> {
+                    work.run();
+                    lock.unlock();
+                });
+    }
+
+    private static JdbcLockRegistry registryOn(DataSource pool) {
+        DefaultLockRepository repository = new DefaultLockRepository(pool);
+        repository.setTransactionManager(new JdbcTransactionManager(pool));
+        repository.afterPropertiesSet();
+        repository.afterSingletonsInstantiated();
+        return new JdbcLockRegistry(repository);
+    }
+}

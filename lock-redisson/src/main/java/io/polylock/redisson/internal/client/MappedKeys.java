@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.redisson.internal.client;
+
+import io.polylock.LockBackendException;
+import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
+import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/**
+ * Applies the name mapper of a client as a thread without thread-locals does, because any thread may renew, release or hand over a
+ * lock. Thread-safe.
+ */
+public final class MappedKeys {
+
+    private static final Duration TIME_LIMIT = Duration.ofSeconds(30);
+    private static final String REMEDY =
+            "; give Polylock a client or a URL without that mapper, and put the tenant into the lock name";
+
+    private final Function<LockName, String> mapper;
+    private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
+    private final Map<LockName, String> known = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** Whether the last name stayed as it was, as with the default mapper. Such names then need no other thread. */
+    private volatile boolean keepsNames;
+
+    MappedKeys(Function<LockName, String> mapper) {
+        this.mapper = mapper;
+    }
+
+    /** Throws {@link IllegalStateException} if the mapper gives the calling thread another key. */
+    public void requireSameOnThisThread(LockName name) {
+        if (!mapper.apply(name).equals(of(name))) {
+            throw new IllegalStateException("the name mapper of the Redisson client maps lock '" + name
+                    + "' by the calling thread, but other threads renew and release it" + REMEDY);
+        }
+    }
+
+    String of(LockName name) {
+        if (keepsNames && mapper.apply(name).equals(name.value())) {
+            return name.value();
+        }
+        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name));
+        known.put(name, key);
+        keepsNames = key.equals(name.value());
+        return key;
+    }
+
+    private String onOtherThread(LockName name) {
+        try {
+            var key = CompletableFuture.supplyAsync(() -> mapper.apply(name), threads.pool("mapper"));
+            return threads.await(key, TIME_LIMIT).orElseThrow();
+        } catch (RejectedExecutionException noThread) {
+            throw new LockBackendException(
+                    LockBackendException.Outcome.NOT_APPLIED,
+                    "no thread could map the name of lock '" + name + "'",
+                    noThread);
+        } catch (RuntimeException e) {
+            throw new IllegalStateException(
+                    "the name mapper of the Redisson client fails on the threads that renew lock '" + name + "'"
+                            + REMEDY,
+                    e);
+        }
+    }
+}
