@@ -5,6 +5,7 @@ import io.polylock.internal.DelegatingClock;
 import io.polylock.internal.support.FullHeap;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -53,9 +54,17 @@ final class ManagerClock extends DelegatingClock {
                 && Objects.equals(
                         readingsLeft.computeIfPresent(Thread.currentThread(), (thread, left) -> left - 1), 0)) {
             var unused = cause(Fault.FULL_HEAP);
+            world.note("", "the allocation fails in " + engineFrames());
             throw new OutOfMemoryError("Java heap space");
         }
         return delegate.nanoTime();
+    }
+
+    private static List<String> engineFrames() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> frame.getClassName().startsWith("io.polylock.internal."))
+                        .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+                        .toList());
     }
 
     private void runOnFullHeap(Runnable task) {

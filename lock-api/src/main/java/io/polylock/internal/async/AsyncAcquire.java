@@ -15,6 +15,7 @@ import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.lifecycle.ManagerLifecycle;
 import io.polylock.internal.queue.Waiter;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.QueueOrder.Age;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -45,7 +46,7 @@ public final class AsyncAcquire {
             Function<Waiter, AcquireSteps> newSteps) {
 
         void fail(Throwable failure) {
-            completer.execute(() -> future.completeExceptionally(failure));
+            FullHeap.repeat(() -> completer.execute(() -> future.completeExceptionally(failure)));
         }
     }
 
@@ -142,7 +143,7 @@ public final class AsyncAcquire {
     private void queueRun() {
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            long timeNanos = waiter.remainingNanos(context.nanoTime());
+            long timeNanos = FullHeap.get(() -> waiter.remainingNanos(context.nanoTime()));
             context.acquireLimiter()
                     .execute(
                             slot.get(),
@@ -219,7 +220,7 @@ public final class AsyncAcquire {
     }
 
     private static void releaseUnused(LeaseHandle lease) {
-        CompletableFuture<?> unused = lease.startReleaseOfUnused();
+        CompletableFuture<?> unused = FullHeap.get(lease::startReleaseOfUnused);
     }
 
     private void fail(Throwable last) {
@@ -230,10 +231,10 @@ public final class AsyncAcquire {
                 && calls.firstConnection().repeats(known)) {
             repeatLater(known);
         } else if (end()) {
-            caller.events.callEnded(
+            FullHeap.repeat(() -> caller.events.callEnded(
                     waiter.name(),
                     failure,
-                    waiter.timeOfCall(context.nanoTime()).toNanos());
+                    waiter.timeOfCall(context.nanoTime()).toNanos()));
             caller.fail(failure);
         }
     }
@@ -281,7 +282,7 @@ public final class AsyncAcquire {
             return false;
         }
         cancelTimersIfEnded();
-        steps.leave().ifPresent(AsyncAcquire::releaseUnused);
+        FullHeap.get(steps::leave).ifPresent(AsyncAcquire::releaseUnused);
         activityEnded();
         return true;
     }

@@ -5,6 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.request.Store;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.RenewResult;
@@ -116,9 +117,11 @@ record LeaseRenewer(EngineContext context) {
         List<ActiveLease> failed = new ArrayList<>();
         Optional<LockBackendException> failure = Optional.empty();
         for (int i = 0; i < renewals.size(); i++) {
-            ActiveLease lease = renewals.get(i).lease;
+            Renewal renewal = renewals.get(i);
+            RenewResult result = results.get(i);
+            ActiveLease lease = renewal.lease;
             try {
-                if (isRenewed(renewals.get(i), results.get(i))) {
+                if (FullHeap.get(() -> isRenewed(renewal, result))) {
                     renewed.add(lease);
                 }
             } catch (RuntimeException | Error e) {

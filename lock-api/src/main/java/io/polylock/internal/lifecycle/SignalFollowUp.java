@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -84,7 +85,8 @@ final class SignalFollowUp {
     private synchronized void plan(LockName name, int attempt) {
         long id = ++lastId;
         try {
-            LockClock.Scheduled timer = context.sharedTimer().after(DELAY, () -> start(name, id, attempt));
+            LockClock.Scheduled timer =
+                    FullHeap.get(() -> context.sharedTimer().after(DELAY, () -> start(name, id, attempt)));
             Optional.ofNullable(planned.put(name, new Planned(id, timer)))
                     .ifPresent(earlier -> earlier.timer().cancel());
         } catch (RuntimeException | Error noTimer) {
@@ -94,6 +96,7 @@ final class SignalFollowUp {
 
     /** Sends nothing while calls of this manager wait for the lock, because they ask for it themselves unless they give up. */
     private void start(LockName name, long id, int attempt) {
+        long end = context.nanoTime() + context.answerWithin().toNanos();
         if (!takePlanned(name, id) || waitQueues.isHeldByThisManager(name)) {
             return;
         }
@@ -101,7 +104,6 @@ final class SignalFollowUp {
             planAgain(name, attempt);
             return;
         }
-        long end = context.nanoTime() + context.answerWithin().toNanos();
         Runnable signal = () -> {
             if (passOn(name, end)) {
                 planAgain(name, attempt);

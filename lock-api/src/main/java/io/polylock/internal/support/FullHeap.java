@@ -2,6 +2,7 @@
 package io.polylock.internal.support;
 
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /** Lets the work on which leases depend outlast a heap that the application has filled. Nothing here allocates after such an error. */
 public final class FullHeap {
@@ -24,6 +25,17 @@ public final class FullHeap {
             try {
                 task.run();
                 return;
+            } catch (OutOfMemoryError e) {
+                pauseOrThrow(e);
+            }
+        }
+    }
+
+    /** Does the same for a task with a result. */
+    public static <T> T get(Supplier<T> task) {
+        while (true) {
+            try {
+                return task.get();
             } catch (OutOfMemoryError e) {
                 pauseOrThrow(e);
             }

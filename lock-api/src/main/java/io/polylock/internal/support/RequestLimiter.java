@@ -38,6 +38,7 @@ public final class RequestLimiter {
 
     private final Executor threads;
     private final IntSupplier limit;
+    private final Supplier<Optional<Task>> nextTask = this::next;
 
     @GuardedBy("this")
     private final Map<LockName, Share> shares = new HashMap<>();
@@ -104,7 +105,7 @@ public final class RequestLimiter {
     }
 
     private synchronized void giveBack(Task task) {
-        if (task.age.get() == Age.EXPIRED) {
+        if (FullHeap.get(task.age) == Age.EXPIRED) {
             taskExpired();
         }
         Share share = task.share;
@@ -122,7 +123,7 @@ public final class RequestLimiter {
             }
             starting = true;
         }
-        for (Optional<Task> next = next(); next.isPresent(); next = next()) {
+        for (Optional<Task> next = FullHeap.get(nextTask); next.isPresent(); next = FullHeap.get(nextTask)) {
             Task task = next.get();
             try {
                 threads.execute(() -> run(task));

@@ -10,6 +10,7 @@ import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.request.RequestSender;
 import io.polylock.internal.request.ServerLimiters;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.WarningLog;
 import io.polylock.spi.Holder;
@@ -232,18 +233,20 @@ public final class UndoQueue {
     }
 
     private void execute(Entry entry) {
-        limiters.execute(entry.slot, () -> {
-            if (!isRunning(entry)) {
-                return CompletableFuture.completedFuture(Ownership.ABSENT);
+        limiters.execute(entry.slot, () -> FullHeap.get(() -> attempt(entry)));
+    }
+
+    private CompletableFuture<Ownership> attempt(Entry entry) {
+        if (!isRunning(entry)) {
+            return CompletableFuture.completedFuture(Ownership.ABSENT);
+        }
+        long sentNanos = clock.nanoTime();
+        return release(entry, entry.request).whenComplete((found, failure) -> {
+            if (failure == null) {
+                answered(entry, sentNanos);
+            } else {
+                FullHeap.repeat(() -> retryOrGiveUp(entry, failure));
             }
-            long sentNanos = clock.nanoTime();
-            return release(entry, entry.request).whenComplete((found, failure) -> {
-                if (failure == null) {
-                    answered(entry, sentNanos);
-                } else {
-                    retryOrGiveUp(entry, failure);
-                }
-            });
         });
     }
 
