@@ -33,6 +33,7 @@
     <module>lock-tck</module>
     <!-- the first of the backends, because its tests take longest and the integrations wait for it -->
     <module>lock-jdbc</module>
+    <module>lock-redis-support</module>
     <module>lock-redis-simple</module>
     <module>lock-redisson</module>
     <module>lock-redlock</module>

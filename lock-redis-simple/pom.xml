@@ -20,6 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
       {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}}
     </gradle.dependencies>
   </properties>
@@ -28,6 +29,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-redis-support</artifactId>
     </dependency>
     <dependency>
       <groupId>redis.clients</groupId>

@@ -22,6 +22,7 @@
     <!-- Redisson would raise these libraries, so they are named here, and prefer its versions -->
     <gradle.netty>4.2.16.Final</gradle.netty>
     <gradle.dependencies>
+      {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
       {"group": "org.redisson", "module": "redisson", "version": {"requires": "[3.52,)", "prefers": "${redisson.version}"}, "excludes": [
         {"group": "io.netty", "module": "*"},
         {"group": "io.projectreactor", "module": "*"},
@@ -48,6 +49,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-redis-support</artifactId>
     </dependency>
     <dependency>
       <groupId>org.redisson</groupId>

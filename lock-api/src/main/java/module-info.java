@@ -14,7 +14,6 @@ module io.polylock {
     // For the backends of this project alone. Not restricted to their modules, because an application with a
     // module-info may have them on the class path.
     exports io.polylock.internal.support;
-    exports io.polylock.internal.support.redis;
 
     uses io.polylock.spi.LockBackendFactory;
 

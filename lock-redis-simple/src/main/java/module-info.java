@@ -2,6 +2,7 @@
 /** Locks in Redis, through Jedis. */
 module io.polylock.redis {
     requires transitive io.polylock;
+    requires io.polylock.redissupport;
     requires transitive redis.clients.jedis;
     requires org.apache.commons.pool2;
     requires static com.google.errorprone.annotations;

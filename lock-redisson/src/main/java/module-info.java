@@ -2,6 +2,7 @@
 /** Locks on Redis, through Redisson. */
 module io.polylock.redisson {
     requires transitive io.polylock;
+    requires io.polylock.redissupport;
     requires transitive redisson;
     requires io.netty.buffer;
     requires io.netty.common;

@@ -29,10 +29,19 @@ import org.bson.BsonValue;
 /**
  * The commands for several locks at once, which save most of the server's work. The reply to several updates contains no documents, so a
  * batch also reads them. Thread-safe.
- *
- * @param renewal creates the update that renews a lease
  */
-record Batches(Commands commands, Function<LockRequest, Update> renewal) implements BatchRenewal {
+final class Batches implements BatchRenewal {
+
+    private final Commands commands;
+    private final Function<LockRequest, Update> renewal;
+
+    /**
+     * @param renewal creates the update that renews a lease
+     */
+    Batches(Commands commands, Function<LockRequest, Update> renewal) {
+        this.commands = commands;
+        this.renewal = renewal;
+    }
 
     /** Returns the documents as they are a moment after the updates. */
     Map<String, LockDocument> acquire(List<BatchedRequest<Update, LockDocument>> batch) {

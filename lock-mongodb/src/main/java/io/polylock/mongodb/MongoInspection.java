@@ -14,7 +14,13 @@ import org.bson.BsonDocument;
 import org.bson.BsonString;
 
 /** Shows and revokes locks. */
-record MongoInspection(Commands commands) implements Inspection {
+final class MongoInspection implements Inspection {
+
+    private final Commands commands;
+
+    MongoInspection(Commands commands) {
+        this.commands = commands;
+    }
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {

@@ -25,7 +25,19 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Assembles the connections of a backend that was opened by URL: those for requests, and those for release signals. Connects to nothing. */
-record OwnConnections(BackendThreads threads, RedisUrl url) {
+final class OwnConnections {
+
+    private final BackendThreads threads;
+    private final RedisUrl url;
+
+    OwnConnections(BackendThreads threads, RedisUrl url) {
+        this.threads = threads;
+        this.url = url;
+    }
+
+    RedisUrl url() {
+        return url;
+    }
 
     RedisBackendBuilder builder() {
         Host first = url.hosts().get(0);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.redis.UrlOptions;
 import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.CredentialsSource;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
+import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.support.BackendThreads;

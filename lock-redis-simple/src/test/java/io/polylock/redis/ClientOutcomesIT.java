@@ -16,7 +16,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.JedisClients;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.polylock.DistributedLock;
 import io.polylock.LockManager;
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.TestManagers;

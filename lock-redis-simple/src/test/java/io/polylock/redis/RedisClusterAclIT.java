@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.cluster.ClusterTopology;
 import io.polylock.redis.internal.signal.SignalSubscriber;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServer;

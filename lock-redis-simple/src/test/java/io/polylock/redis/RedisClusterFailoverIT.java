@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;

@@ -16,7 +16,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;

@@ -8,7 +8,7 @@ import static io.polylock.servers.testing.HastyRequests.watch;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.RecordingSignalListener;

@@ -9,8 +9,8 @@ import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.ClientKind.Opened;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.JedisClients;

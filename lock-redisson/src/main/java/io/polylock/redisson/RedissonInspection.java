@@ -3,7 +3,6 @@ package io.polylock.redisson;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.MasterCursor;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.execution.ScriptExecutor;
 import io.polylock.redisson.internal.execution.ScriptQueues;
@@ -11,6 +10,8 @@ import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redisson.internal.script.ScriptCalls;
 import io.polylock.redisson.internal.signal.RedissonReleaseSignals;
+import io.polylock.redissupport.internal.MasterCursor;
+import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
@@ -19,20 +20,34 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Shows and revokes locks. {@link #list} reads one master after the other, and finds a lock by the key of its fencing token,
  * because the record of a lock that only an {@code RLock} took cannot be told from other hashes. Thread-safe.
  */
-record RedissonInspection(
-        RedissonInternals internals,
-        ScriptCalls calls,
-        ReplyParser parser,
-        ScriptExecutor executor,
-        ScriptQueues queues,
-        RedissonReleaseSignals signals)
-        implements Inspection {
+final class RedissonInspection implements Inspection {
+
+    private final RedissonInternals internals;
+    private final ScriptCalls calls;
+    private final ReplyParser parser;
+    private final ScriptExecutor executor;
+    private final ScriptQueues queues;
+    private final RedissonReleaseSignals signals;
+
+    RedissonInspection(
+            RedissonInternals internals,
+            ScriptCalls calls,
+            ReplyParser parser,
+            ScriptExecutor executor,
+            ScriptQueues queues,
+            RedissonReleaseSignals signals) {
+        this.internals = internals;
+        this.calls = calls;
+        this.parser = parser;
+        this.executor = executor;
+        this.queues = queues;
+        this.signals = signals;
+    }
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {
@@ -85,10 +100,10 @@ record RedissonInspection(
         List<String> locks = companions.stream()
                 .flatMap(companion -> RedissonKeys.lockOf(String.valueOf(companion)).stream())
                 .toList();
-        List<Supplier<Object>> found = queues.runNow(locks, ScriptCalls::inspect, deadline);
+        List<ScriptResult> found = queues.runNow(locks, ScriptCalls::inspect, deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < found.size(); i++) {
-            parser.holder(found.get(i).get(), locks.get(i)).ifPresent(holders::add);
+            parser.holder(found.get(i).value(), locks.get(i)).ifPresent(holders::add);
         }
         return holders;
     }

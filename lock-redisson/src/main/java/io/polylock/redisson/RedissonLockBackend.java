@@ -2,9 +2,6 @@
 package io.polylock.redisson;
 
 import io.polylock.internal.support.ModuleVersions;
-import io.polylock.internal.support.redis.LockReplies;
-import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redisson.internal.client.SentinelQuery;
@@ -20,6 +17,9 @@ import io.polylock.redisson.internal.script.ReadScripts;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redisson.internal.script.ScriptCalls;
 import io.polylock.redisson.internal.signal.RedissonReleaseSignals;
+import io.polylock.redissupport.internal.LockReplies;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.SharedRenewals;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendFeature;

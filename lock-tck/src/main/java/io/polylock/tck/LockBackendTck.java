@@ -5,6 +5,7 @@ import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
+import io.polylock.tck.internal.fixture.RuleAttempts;
 import io.polylock.tck.internal.fixture.TckEnvironment;
 import io.polylock.tck.internal.harness.Harness;
 import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
@@ -91,7 +92,7 @@ import org.junit.jupiter.api.TestClassOrder;
 public abstract class LockBackendTck {
 
     /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */
-    public static final String REPEATED = "polylock.tck.repeated";
+    public static final String REPEATED = RuleAttempts.REPEATED;
 
     private @Nullable TckEnvironment environment;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.tck.internal.fixture.RuleAttempts;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -24,10 +23,9 @@ public final class NotVerifiedException extends TestAbortedException {
         this.hook = hook;
     }
 
-    NotVerifiedException(RuntimeException last) {
+    NotVerifiedException(int attempts, RuntimeException last) {
         super(
-                "not verified: all " + RuleAttempts.MOST_ATTEMPTS + " attempts were too late, the last one because "
-                        + last.getMessage(),
+                "not verified: all " + attempts + " attempts were too late, the last one because " + last.getMessage(),
                 last);
         this.hook = "a machine and a store that answer in time";
     }

@@ -136,7 +136,7 @@ class OrdinaryMethodsTest {
                 quiet(
                         "returning a response",
                         () -> shop.inTransaction(() -> ResponseEntity.ok(Map.of("a", Optional.of(save()))))),
-                quiet("returning a future", () -> shop.locked(() -> CompletableFuture.completedFuture("done"))));
+                quiet("returning a future", () -> shop.locked(() -> CompletableFuture.completedStage("done"))));
     }
 
     @Test

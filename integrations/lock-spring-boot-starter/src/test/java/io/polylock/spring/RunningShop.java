@@ -2,6 +2,7 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.fail;
 import static org.springframework.transaction.TransactionDefinition.ISOLATION_REPEATABLE_READ;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
@@ -103,7 +104,7 @@ final class RunningShop implements AutoCloseable {
     }
 
     static void noWork() {
-        throw new AssertionError("the work has run");
+        fail("the work has run");
     }
 
     static void assertRefused(ClaimRefusedException.Reason reason, ThrowingCallable call) {

@@ -34,12 +34,26 @@ import java.util.function.Function;
  * Sends one acquire request and turns the answer into a lease, a contended result or a failure. Each request has its
  * own owner token, so that a late request or undo cannot affect another one. Thread-safe.
  */
-public record AcquireAttempt(
-        EngineContext context,
-        LeaseFactory leaseFactory,
-        ActiveLease.Releaser releaser,
-        FirstConnection firstConnection,
-        String label) {
+public final class AcquireAttempt {
+
+    private final EngineContext context;
+    private final LeaseFactory leaseFactory;
+    private final ActiveLease.Releaser releaser;
+    private final FirstConnection firstConnection;
+    private final String label;
+
+    public AcquireAttempt(
+            EngineContext context,
+            LeaseFactory leaseFactory,
+            ActiveLease.Releaser releaser,
+            FirstConnection firstConnection,
+            String label) {
+        this.context = context;
+        this.leaseFactory = leaseFactory;
+        this.releaser = releaser;
+        this.firstConnection = firstConnection;
+        this.label = label;
+    }
 
     /** Sends the request. Its time limit is shortened to the TTL if that is less. */
     public PendingStep<AttemptResult> start(

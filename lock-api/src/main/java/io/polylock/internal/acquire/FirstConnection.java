@@ -7,6 +7,7 @@ import io.polylock.internal.common.Checks;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.support.Causes;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -96,7 +97,7 @@ public final class FirstConnection {
         }
         return !isOver
                 && context.nanoTime()
-                                - startNanos.get().orElseThrow()
+                                - Objects.requireNonNull(startNanos.get()).orElseThrow()
                                 + PAUSE.plus(context.answerWithin()).toNanos()
                         <= longestNanos;
     }

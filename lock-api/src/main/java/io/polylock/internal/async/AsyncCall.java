@@ -7,7 +7,6 @@ import io.polylock.LossCause;
 import io.polylock.internal.concurrent.CallerLoader;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
 import java.util.Objects;
 import java.util.Optional;
@@ -72,9 +71,12 @@ public final class AsyncCall<T> {
 
     private void cancelWithResult(CompletionStage<?> stage) {
         CompletableFuture<T> unused = result.whenComplete((value, failure) -> {
-            if (result.isCancelled()) {
-                // If the stage cannot be cancelled, the lock is released when it completes by itself.
-                BestEffort.quietly(() -> stage.toCompletableFuture().cancel(true));
+            try {
+                if (result.isCancelled()) {
+                    stage.toCompletableFuture().cancel(true);
+                }
+            } catch (UnsupportedOperationException notCancellable) {
+                // The lock is released when the stage completes by itself.
             }
         });
     }

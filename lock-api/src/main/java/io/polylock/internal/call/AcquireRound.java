@@ -26,9 +26,17 @@ import java.util.stream.IntStream;
  *
  * <p>It leaves out a lock that another call of this manager holds or waits for, and all later ones, so that it overtakes no such call.
  */
-public record AcquireRound(EngineContext context, CallContext calls) {
+public final class AcquireRound {
 
     static final int MOST_LOCKS = 256;
+
+    private final EngineContext context;
+    private final CallContext calls;
+
+    public AcquireRound(EngineContext context, CallContext calls) {
+        this.context = context;
+        this.calls = calls;
+    }
 
     record Lock(LockName name, LockOptions options) {}
 

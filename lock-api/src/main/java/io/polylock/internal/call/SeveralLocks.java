@@ -30,13 +30,23 @@ import java.util.concurrent.CompletableFuture;
  * <p>A call waits only for the first lock that it lacks, and holds no later one meanwhile, so calls cannot wait for each other forever.
  * To save round trips it asks in {@link AcquireRound}s. After a taken lock these begin with two locks and double, so that few are taken in vain.
  */
-public record SeveralLocks(EngineContext context, CallContext calls, Calls oneLock) {
+public final class SeveralLocks {
 
     /** Two rounds at the same time may each get a part of the locks. A shorter wait leaves neither call the time to get the rest. */
     private static final Duration LEAST_WAIT_FOR_A_ROUND = Duration.ofMillis(100);
 
     /** Overtime is for free locks. This wait lets the last holder of the same locks finish its releases. */
     private static final Duration WAIT_IN_OVERTIME = Duration.ofMillis(25);
+
+    private final EngineContext context;
+    private final CallContext calls;
+    private final Calls oneLock;
+
+    public SeveralLocks(EngineContext context, CallContext calls, Calls oneLock) {
+        this.context = context;
+        this.calls = calls;
+        this.oneLock = oneLock;
+    }
 
     /** Acquires all locks, or none of them. Returns the leases in the order of the locks. */
     public List<LeaseHandle> acquire(SortedMap<String, LockOptions> locks, Duration wait) throws InterruptedException {

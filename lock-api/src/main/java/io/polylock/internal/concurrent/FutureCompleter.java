@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.concurrent;
 
+import io.polylock.internal.support.FullHeap;
 import io.polylock.spi.LockClock;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.FutureTask;
 
 /**
  * Completes futures on thread pools. Futures that are left when the pools end are completed on new threads,
@@ -16,31 +16,32 @@ import java.util.concurrent.FutureTask;
 public final class FutureCompleter {
 
     private final LockClock clock;
-    private final Set<FutureTask<?>> pending = Collections.synchronizedSet(new LinkedHashSet<>());
+    private final Set<Runnable> pending = Collections.synchronizedSet(new LinkedHashSet<>());
 
     public FutureCompleter(LockClock clock) {
         this.clock = clock;
     }
 
     public Executor on(Executor pool) {
-        return completion -> execute(completion, pool);
+        return completion -> FullHeap.repeat(() -> execute(completion, pool));
     }
 
     private void execute(Runnable completion, Executor pool) {
-        // A FutureTask runs once, even if the pool and close() both start it.
-        FutureTask<?> task = new FutureTask<>(completion, true);
-        pending.add(task);
+        // The pool or close() runs it, whichever removes it.
+        pending.add(completion);
         pool.execute(() -> {
-            pending.remove(task);
-            task.run();
+            if (pending.remove(completion)) {
+                completion.run();
+            }
         });
     }
 
     /** Completes the remaining futures. Must be called after the pools have ended. */
     public void close() {
-        for (FutureTask<?> task : List.copyOf(pending)) {
-            pending.remove(task);
-            clock.startThread("polylock-last-completion", task);
+        for (Runnable completion : List.copyOf(pending)) {
+            if (pending.remove(completion)) {
+                clock.startThread("polylock-last-completion", completion);
+            }
         }
     }
 }

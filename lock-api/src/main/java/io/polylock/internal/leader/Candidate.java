@@ -12,7 +12,6 @@ import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.Waiter;
-import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
@@ -171,7 +170,11 @@ public final class Candidate {
         }
         LockClock.Pause closer = context.clock().newPause();
         CompletableFuture<Void> unused = ended.thenRun(closer::wake);
-        BestEffort.quietly(() -> closer.await(longest));
+        try {
+            closer.await(longest);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         leaveToTtl();
     }
 

@@ -13,7 +13,15 @@ import java.time.Duration;
 import java.util.List;
 
 /** Renews a lease on the calling thread and gives it other options. Thread-safe. */
-public record LeaseExtender(EngineContext context, RenewalScheduler renewalScheduler) {
+public final class LeaseExtender {
+
+    private final EngineContext context;
+    private final RenewalScheduler renewalScheduler;
+
+    public LeaseExtender(EngineContext context, RenewalScheduler renewalScheduler) {
+        this.context = context;
+        this.renewalScheduler = renewalScheduler;
+    }
 
     public void extend(Lease lease, LockName name, LockOptions options) {
         options.checkTogether(context.settings());

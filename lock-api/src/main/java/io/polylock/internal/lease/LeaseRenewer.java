@@ -17,10 +17,16 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
-record LeaseRenewer(EngineContext context) {
+final class LeaseRenewer {
 
     /** A long time limit is at most this many times the usual one, because its request occupies a connection. */
     private static final int LONG_PER_USUAL = 15;
+
+    private final EngineContext context;
+
+    LeaseRenewer(EngineContext context) {
+        this.context = context;
+    }
 
     /** The time limits of a renewal. */
     enum TimeLimit {

@@ -25,8 +25,20 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates leases from grants, and releases grants that cannot be used. Thread-safe. */
-public record LeaseFactory(
-        EngineContext context, ManagerLifecycle lifecycle, WaitQueues waitQueues, RenewalScheduler renewals) {
+public final class LeaseFactory {
+
+    private final EngineContext context;
+    private final ManagerLifecycle lifecycle;
+    private final WaitQueues waitQueues;
+    private final RenewalScheduler renewals;
+
+    public LeaseFactory(
+            EngineContext context, ManagerLifecycle lifecycle, WaitQueues waitQueues, RenewalScheduler renewals) {
+        this.context = context;
+        this.lifecycle = lifecycle;
+        this.waitQueues = waitQueues;
+        this.renewals = renewals;
+    }
 
     /**
      * Creates a lease and starts its renewals. The result is a failure if the grant came too late, and the lock is

@@ -19,8 +19,19 @@ import java.util.Optional;
  * <p>It has no reference to the call that created it, because the subscription outlives that call and would keep its lease reachable,
  * and so renewed.
  */
-public record QueueSubscriber(EngineContext context, WaitQueues waitQueues, Slot slot, WaitQueue queue)
-        implements SignalListener {
+public final class QueueSubscriber implements SignalListener {
+
+    private final EngineContext context;
+    private final WaitQueues waitQueues;
+    private final Slot slot;
+    private final WaitQueue queue;
+
+    public QueueSubscriber(EngineContext context, WaitQueues waitQueues, Slot slot, WaitQueue queue) {
+        this.context = context;
+        this.waitQueues = waitQueues;
+        this.slot = slot;
+        this.queue = queue;
+    }
 
     public void start() {
         Optional<ReleaseSignals> signals = context.feature(ReleaseSignals.class);

@@ -16,10 +16,23 @@ import java.util.function.Supplier;
 /**
  * Sends requests, with or without blocking the calling thread. The engine has one path for both, because a blocking sender returns
  * futures that are complete. Thread-safe.
- *
- * @param requestThreads present if the sender does not block; they run the requests that the backend has only in a blocking form
  */
-public record RequestSender(Store store, Optional<ServerLimiters> requestThreads) {
+public final class RequestSender {
+
+    private final Store store;
+    private final Optional<ServerLimiters> requestThreads;
+
+    /**
+     * @param requestThreads present if the sender does not block; they run the requests that the backend has only in a blocking form
+     */
+    public RequestSender(Store store, Optional<ServerLimiters> requestThreads) {
+        this.store = store;
+        this.requestThreads = requestThreads;
+    }
+
+    public Store store() {
+        return store;
+    }
 
     public CompletableFuture<Acquisition> tryAcquire(Slot slot, LockRequest request) {
         return send(slot, async -> async.tryAcquire(request), () -> store.tryAcquire(request));

@@ -23,11 +23,20 @@ import java.util.function.BiFunction;
  * @param handover sends a hand-over, which neither feature has
  */
 @SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
-public record AsyncSplitPhase(
-        AsyncRequests requests,
-        AsyncQuorumMember member,
-        BiFunction<OwnerToken, LockRequest, CompletionStage<Acquisition>> handover)
-        implements SplitPhase {
+public final class AsyncSplitPhase implements SplitPhase {
+
+    private final AsyncRequests requests;
+    private final AsyncQuorumMember member;
+    private final BiFunction<OwnerToken, LockRequest, CompletionStage<Acquisition>> handover;
+
+    public AsyncSplitPhase(
+            AsyncRequests requests,
+            AsyncQuorumMember member,
+            BiFunction<OwnerToken, LockRequest, CompletionStage<Acquisition>> handover) {
+        this.requests = requests;
+        this.member = member;
+        this.handover = handover;
+    }
 
     @Override
     public Pending<Acquisition> tryAcquire(LockRequest request) {

@@ -17,6 +17,7 @@ public final class ModuleVersions {
     private static final List<String> OTHERS = List.of(
             "lock-redis-simple",
             "lock-redisson",
+            "lock-redis-support",
             "lock-redlock",
             "lock-jdbc",
             "lock-mongodb",

@@ -13,7 +13,15 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Runs the statements that show and revoke locks. Only a revocation may use a reserved connection. Thread-safe. */
-public record SqlInspection(OperationExecutor executor, Supplier<Holders> holders) implements Inspection {
+public final class SqlInspection implements Inspection {
+
+    private final OperationExecutor executor;
+    private final Supplier<Holders> holders;
+
+    public SqlInspection(OperationExecutor executor, Supplier<Holders> holders) {
+        this.executor = executor;
+        this.holders = holders;
+    }
 
     @Override
     public Optional<Holder> inspect(LockName name, Duration answerWithin) {

@@ -10,7 +10,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The release signals of a database whose product may be unknown until the first connection. Thread-safe. */
-public record SqlSignals(DatabaseSelection database) implements ReleaseSignals {
+public final class SqlSignals implements ReleaseSignals {
+
+    private final DatabaseSelection database;
+
+    public SqlSignals(DatabaseSelection database) {
+        this.database = database;
+    }
 
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {

@@ -36,9 +36,10 @@ import java.util.stream.Stream;
 record FirstCall(String url, String jars, Class<?> bare, List<String> bareArguments) {
 
     private static final int LONGEST_SECONDS = 60;
-    private static final String JEDIS = "lock-redis-simple|jedis|commons-pool2|gson|json-2|redis-authx";
+    private static final String JEDIS =
+            "lock-redis-simple|lock-redis-support|jedis|commons-pool2|gson|json-2|redis-authx";
     private static final String REDISSON =
-            "lock-redisson|redisson|netty|kryo|objenesis|minlog|reflectasm|jackson|snakeyaml|react|rxjava|byte-buddy|jodd|cache-api";
+            "lock-redisson|lock-redis-support|redisson|netty|kryo|objenesis|minlog|reflectasm|jackson|snakeyaml|react|rxjava|byte-buddy|jodd|cache-api";
     private static final String JDBC = "lock-jdbc|HikariCP|jdbi3|geantyref|postgresql";
 
     static FirstCall of(Candidate candidate, String url) {

@@ -40,13 +40,15 @@ class ArchitectureTest {
         "io.polylock.cli..", "io.polylock.command..", "io.polylock.servers..", "io.polylock.tck.cli.."
     };
     private static final String GUARDED_BY = "com.google.errorprone.annotations.concurrent";
+    private static final String REDIS_SUPPORT = "io.polylock.redissupport..";
     private static final String KIT = "io.polylock.tck";
     private static final String SHARED_BY_BACKENDS = "io.polylock.internal.support..";
 
     /** The client libraries of each backend, by its package. */
     private static final Map<String, List<String>> CLIENTS = Map.of(
-            "io.polylock.redis", List.of("redis.clients.jedis..", "org.apache.commons.pool2..", "javax.net.ssl.."),
-            "io.polylock.redisson", List.of("org.redisson..", "io.netty..", "javax.net.ssl.."),
+            "io.polylock.redis",
+                    List.of(REDIS_SUPPORT, "redis.clients.jedis..", "org.apache.commons.pool2..", "javax.net.ssl.."),
+            "io.polylock.redisson", List.of(REDIS_SUPPORT, "org.redisson..", "io.netty..", "javax.net.ssl.."),
             "io.polylock.redlock", List.of(),
             "io.polylock.mongodb", List.of("com.mongodb..", "org.bson.."),
             "io.polylock.jdbc",
@@ -86,6 +88,48 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(and(API, "java..", "jdk.jfr..", "org.jspecify..", GUARDED_BY, "kotlin.internal.."))
                 .check(MAIN);
+    }
+
+    /** Only the hints for a missing module or a mistyped URL, and the check of versions, name a store. */
+    @Test
+    void theApiKnowsNoStore() throws IOException {
+        Pattern store = Pattern.compile("(?i)redis|valkey|postgres|mysql|mongo|\\blua");
+        try (Stream<Path> files = Files.walk(Path.of(System.getProperty("polylock.root"), "lock-api/src/main/java"))) {
+            assertThat(files.filter(Files::isRegularFile)
+                            .filter(file -> lines(file)
+                                    .filter(line -> !line.matches("\\s*[/*].*"))
+                                    .anyMatch(store.asPredicate()))
+                            .map(file -> file.getFileName().toString()))
+                    .containsOnly("BackendUrl.java", "Discovery.java", "ForeignUrlHints.java", "ModuleVersions.java");
+        }
+    }
+
+    @Test
+    void theSharedCodeOfTheRedisBackendsKnowsNoClient() {
+        classes()
+                .that()
+                .resideInAPackage(REDIS_SUPPORT)
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        REDIS_SUPPORT,
+                        "io.polylock",
+                        "io.polylock.spi..",
+                        SHARED_BY_BACKENDS,
+                        "java..",
+                        "org.jspecify..")
+                .check(MAIN);
+    }
+
+    @Test
+    void theRulesOfTheKitDoNotKnowTheClassThatListsThem() throws IOException {
+        // The sources are read, because the compiler copies a constant without a trace of its class.
+        try (Stream<Path> files = Files.walk(
+                Path.of(System.getProperty("polylock.root"), "lock-tck/src/main/java/io/polylock/tck/internal"))) {
+            assertThat(files.filter(Files::isRegularFile).filter(file -> lines(file)
+                            .anyMatch(line -> line.matches("\\s+[^\\s/*].*LockBackendTck.*"))))
+                    .isEmpty();
+        }
     }
 
     @Test
@@ -130,7 +174,7 @@ class ArchitectureTest {
     void onlyTheApiUsesItsInternalPackagesExceptForSharedHelpersOfTheBackends() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(and(API, backendPackages()))
+                .resideOutsideOfPackages(and(and(API, REDIS_SUPPORT), backendPackages()))
                 .should()
                 .dependOnClassesThat(describe(
                         "are internal, except for the holds that the starter shares with ThreadLocks",

@@ -19,11 +19,8 @@ import java.util.regex.Pattern;
 
 /**
  * The errors that are the same on all databases. Each says in one sentence what happened, and whether the request was applied.
- *
- * @param server its description in messages
- * @param loginRefusal the message for a failure to connect that another attempt would get too
  */
-public record SqlErrors(String server, String table, Function<Throwable, Optional<String>> loginRefusal) {
+public final class SqlErrors {
 
     public static final String ROW_LOCKED =
             "has the row of this lock locked by another transaction, or the whole table";
@@ -50,6 +47,24 @@ public record SqlErrors(String server, String table, Function<Throwable, Optiona
     /** The messages of the drivers that compare the host name themselves, and of MariaDB's about a certificate that it could not check. */
     private static final Pattern WRONG_CERTIFICATE = Pattern.compile(
             "could not be verified by hostnameverifier|SSL hostname verification failed|Self signed certificates");
+
+    private final String server;
+    private final String table;
+    private final Function<Throwable, Optional<String>> loginRefusal;
+
+    /**
+     * @param server its description in messages
+     * @param loginRefusal the message for a failure to connect that another attempt would get too
+     */
+    public SqlErrors(String server, String table, Function<Throwable, Optional<String>> loginRefusal) {
+        this.server = server;
+        this.table = table;
+        this.loginRefusal = loginRefusal;
+    }
+
+    public String server() {
+        return server;
+    }
 
     /** The description of the server and the table. */
     public String backend() {

@@ -33,14 +33,27 @@ import java.util.stream.Collectors;
  * Renews several leases of one mode in one statement. If that fails, a row may be locked, so it is repeated for the rows that are not. Another
  * statement finds out which leases were not renewed. Thread-safe.
  */
-record MySqlBatchRenewal(
-        MySqlTable table, TimedStatements timed, OperationExecutor executor, SqlErrors errors, PoolState pool)
-        implements BatchStatements {
+final class MySqlBatchRenewal implements BatchStatements {
 
     /** One locked row may delay the other renewals for this part of the time. */
     private static final int WAIT_PARTS = 4;
 
     private static final RenewResult HELD = new RenewResult.Answered(Ownership.HELD);
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+    private final OperationExecutor executor;
+    private final SqlErrors errors;
+    private final PoolState pool;
+
+    MySqlBatchRenewal(
+            MySqlTable table, TimedStatements timed, OperationExecutor executor, SqlErrors errors, PoolState pool) {
+        this.table = table;
+        this.timed = timed;
+        this.executor = executor;
+        this.errors = errors;
+        this.pool = pool;
+    }
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline) {

@@ -24,7 +24,7 @@ import java.util.Optional;
  * The connections of MySQL and MariaDB. The drivers cannot cancel on a closed connection, so {@link TimedStatements} ends statements before
  * the deadline. Thread-safe.
  */
-record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed, LockClock clock) implements Dialect {
+final class MySqlDialect implements Dialect {
 
     /** Requests for a row that the cleanup has just deleted can deadlock. */
     private static final int ATTEMPTS = 3;
@@ -36,6 +36,18 @@ record MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed,
     /** Needs no right, because each user sees its own sessions. */
     private static final String RUNNING =
             "SELECT ID, TIME, INFO FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO IS NOT NULL";
+
+    private final MySqlErrors errors;
+    private final MySqlTable table;
+    private final TimedStatements timed;
+    private final LockClock clock;
+
+    MySqlDialect(MySqlErrors errors, MySqlTable table, TimedStatements timed, LockClock clock) {
+        this.errors = errors;
+        this.table = table;
+        this.timed = timed;
+        this.clock = clock;
+    }
 
     /** Rolls back the transaction of a connection without autocommit, as closing it would. Settings of the session outlast that. */
     @Override

@@ -17,10 +17,8 @@ import java.util.Set;
 /**
  * Converts errors of MySQL and MariaDB, by their numbers. Only the listed ones are known to have rolled their statement back. After any
  * other the outcome is unknown, because a server also reports errors of a commit.
- *
- * @param general the errors that are the same on all databases
  */
-public record MySqlErrors(SqlErrors general) {
+public final class MySqlErrors {
 
     /** A lock wait timeout, and MariaDB's {@code max_statement_time}. */
     private static final Set<Integer> WAITED_TOO_LONG = Set.of(1205, 1969);
@@ -53,6 +51,19 @@ public record MySqlErrors(SqlErrors general) {
             Map.entry(3118, "has locked the account"),
             Map.entry(3159, "demands TLS (set sslMode)"),
             Map.entry(4151, "has locked the account"));
+
+    private final SqlErrors general;
+
+    /**
+     * @param general the errors that are the same on all databases
+     */
+    public MySqlErrors(SqlErrors general) {
+        this.general = general;
+    }
+
+    public SqlErrors general() {
+        return general;
+    }
 
     MySqlErrors(LockTable table, String server) {
         this(new SqlErrors(server, MySqlTable.shown(table), MySqlErrors::loginRefusal));

@@ -20,7 +20,15 @@ import java.util.Optional;
  * Shows and revokes the locks of a table. A read that finds a group is repeated with the column {@code readers}, which a table without
  * groups need not have. Thread-safe.
  */
-record MySqlInspection(MySqlTable table, TimedStatements timed) implements Holders {
+final class MySqlInspection implements Holders {
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+
+    MySqlInspection(MySqlTable table, TimedStatements timed) {
+        this.table = table;
+        this.timed = timed;
+    }
 
     @Override
     public Optional<Holder> inspect(TimedConnection connection, LockName name) throws SQLException {

@@ -21,13 +21,28 @@ import java.util.OptionalLong;
  * Acquires, renews, hands over and releases leases, each in one statement. The answer is the key of the reply and never the count of rows,
  * which depends on an option of the driver. If a statement has changed nothing and has no key, a read tells why. Thread-safe.
  */
-record MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals)
-        implements LeaseStatements.OfWriters {
+final class MySqlLeases implements LeaseStatements.OfWriters {
 
     /** A token is at least the time in microseconds. A smaller key is that of an AUTO_INCREMENT column that was added after the check. */
     static final long LEAST_TOKEN = 1L << 40;
 
     private static final Acquisition FREE = contendedFor(0);
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+    private final MySqlErrors errors;
+    private final PolledSignals signals;
+
+    MySqlLeases(MySqlTable table, TimedStatements timed, MySqlErrors errors, PolledSignals signals) {
+        this.table = table;
+        this.timed = timed;
+        this.errors = errors;
+        this.signals = signals;
+    }
+
+    public PolledSignals signals() {
+        return signals;
+    }
 
     @Override
     public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {

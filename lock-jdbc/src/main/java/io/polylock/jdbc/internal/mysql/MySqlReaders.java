@@ -34,10 +34,21 @@ import java.util.Set;
  * <p>A statement can neither count the members nor find the last end. So the row is read and {@linkplain ReadStatements#compact compacted}
  * after a release that leaves other entries, for a waiting writer, and when a group has no room for another entry.
  */
-record MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases, SharedWrites shared)
-        implements LeaseStatements.OfReaders {
+final class MySqlReaders implements LeaseStatements.OfReaders {
 
     private static final Acquisition NO_ROOM = MySqlLeases.contendedFor(0);
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+    private final MySqlLeases leases;
+    private final SharedWrites shared;
+
+    MySqlReaders(MySqlTable table, TimedStatements timed, MySqlLeases leases, SharedWrites shared) {
+        this.table = table;
+        this.timed = timed;
+        this.leases = leases;
+        this.shared = shared;
+    }
 
     /** Asks a second time if ended entries have taken the room. */
     @Override

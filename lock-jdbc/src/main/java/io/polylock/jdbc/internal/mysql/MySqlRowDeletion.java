@@ -12,10 +12,18 @@ import java.util.Map;
 import java.util.Set;
 
 /** A step of the cleanup. It finds the idle rows by a read that locks nothing, and deletes those that are not locked. Thread-safe. */
-record MySqlRowDeletion(MySqlTable table, TimedStatements timed) implements IdleRowCleanup.Step {
+final class MySqlRowDeletion implements IdleRowCleanup.Step {
 
     /** MariaDB turns a list of 1,000 values into a subquery, which may lock other rows. */
     private static final int BATCH = 500;
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+
+    MySqlRowDeletion(MySqlTable table, TimedStatements timed) {
+        this.table = table;
+        this.timed = timed;
+    }
 
     @Override
     public IdleRowCleanup.Batch deleteAfter(TimedConnection connection, String after, Duration unusedFor)

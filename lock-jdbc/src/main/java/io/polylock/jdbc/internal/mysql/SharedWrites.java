@@ -40,8 +40,7 @@ import java.util.stream.Collectors;
  * <p>A locked row must leave the other requests the time to run alone, so the statement gets half of their remaining time. MariaDB then rolls
  * it back. On MySQL it is cancelled, which leaves its requests in doubt.
  */
-record SharedWrites(
-        MySqlTable table, TimedStatements timed, Function<LockName, Interest> interest, Duration retention) {
+final class SharedWrites {
 
     /** The key of a release has two bits for each row. */
     static final int MOST_ROWS = 30;
@@ -58,6 +57,18 @@ record SharedWrites(
     /** A repeated release that finds no lease cannot tell which request has ended it. */
     private static final Decision<ReleaseResult> MAY_BE_RELEASED =
             new Decision.InDoubt<>(result -> result.ownership() == Ownership.HELD);
+
+    private final MySqlTable table;
+    private final TimedStatements timed;
+    private final Function<LockName, Interest> interest;
+    private final Duration retention;
+
+    SharedWrites(MySqlTable table, TimedStatements timed, Function<LockName, Interest> interest, Duration retention) {
+        this.table = table;
+        this.timed = timed;
+        this.interest = interest;
+        this.retention = retention;
+    }
 
     Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {

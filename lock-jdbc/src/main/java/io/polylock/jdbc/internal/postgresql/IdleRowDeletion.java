@@ -12,9 +12,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** A step of the cleanup, in one statement. Thread-safe. */
-record IdleRowDeletion(PostgresTable table) implements IdleRowCleanup.Step {
+final class IdleRowDeletion implements IdleRowCleanup.Step {
 
     private static final int BATCH = 1_000;
+
+    private final PostgresTable table;
+
+    IdleRowDeletion(PostgresTable table) {
+        this.table = table;
+    }
 
     @Override
     public IdleRowCleanup.Batch deleteAfter(TimedConnection connection, String after, Duration unusedFor)

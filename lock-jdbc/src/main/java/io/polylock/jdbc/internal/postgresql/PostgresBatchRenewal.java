@@ -28,10 +28,19 @@ import java.util.stream.Collectors;
  * Renews several leases of one mode in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
  * why leases were not renewed. Thread-safe.
  */
-record PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, SqlErrors errors)
-        implements BatchStatements {
+final class PostgresBatchRenewal implements BatchStatements {
 
     private static final Duration LONGEST_TURNS = Duration.ofSeconds(2);
+
+    private final PostgresTable table;
+    private final OperationExecutor executor;
+    private final SqlErrors errors;
+
+    PostgresBatchRenewal(PostgresTable table, OperationExecutor executor, SqlErrors errors) {
+        this.table = table;
+        this.executor = executor;
+        this.errors = errors;
+    }
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline) {

@@ -30,7 +30,7 @@ import java.util.Set;
  * after a serialization failure or a deadlock, with the role of the login after a missing right, and as {@code READ WRITE} in a read-only
  * session. If the server itself is read-only, the connection is closed instead.
  */
-record PostgresDialect(PostgresErrors errors, PostgresTable table) implements Dialect {
+final class PostgresDialect implements Dialect {
 
     /** Needs no right, because each role sees its own sessions. */
     private static final String RUNNING =
@@ -38,6 +38,14 @@ record PostgresDialect(PostgresErrors errors, PostgresTable table) implements Di
             SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
             FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND datname = pg_catalog.current_database()
             """;
+
+    private final PostgresErrors errors;
+    private final PostgresTable table;
+
+    PostgresDialect(PostgresErrors errors, PostgresTable table) {
+        this.errors = errors;
+        this.table = table;
+    }
 
     @Override
     public boolean makeIdle(Connection connection) throws SQLException {

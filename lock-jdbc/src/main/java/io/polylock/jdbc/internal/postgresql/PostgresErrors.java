@@ -17,10 +17,8 @@ import org.postgresql.util.PSQLState;
 /**
  * Converts errors of PostgreSQL, its driver and pools into exceptions that say in one sentence what happened, and whether the request
  * was applied. Each operation is one statement in its own transaction, so an error that leaves the connection open has rolled it back.
- *
- * @param general the errors that are the same on all databases
  */
-public record PostgresErrors(LockTable table, SqlErrors general) {
+public final class PostgresErrors {
 
     private static final String ROW_LOCKED = "55P03";
     private static final String PERMISSION_DENIED = "42501";
@@ -35,6 +33,21 @@ public record PostgresErrors(LockTable table, SqlErrors general) {
      * of the server.
      */
     private static final List<String> CONNECTION_CLOSED = List.of("08", "57P", "25P03", "25P04", "58", "XX");
+
+    private final LockTable table;
+    private final SqlErrors general;
+
+    /**
+     * @param general the errors that are the same on all databases
+     */
+    public PostgresErrors(LockTable table, SqlErrors general) {
+        this.table = table;
+        this.general = general;
+    }
+
+    public SqlErrors general() {
+        return general;
+    }
 
     /**
      * Creates the errors of one server.

@@ -16,10 +16,19 @@ import java.util.function.Supplier;
 
 /**
  * Shows and revokes the locks of a table. Thread-safe.
- *
- * @param ownWaiterId the id of this client in the column {@code waiters}, which is notified last
  */
-record PostgresInspection(PostgresTable table, Supplier<String> ownWaiterId) implements Holders {
+final class PostgresInspection implements Holders {
+
+    private final PostgresTable table;
+    private final Supplier<String> ownWaiterId;
+
+    /**
+     * @param ownWaiterId the id of this client in the column {@code waiters}, which is notified last
+     */
+    PostgresInspection(PostgresTable table, Supplier<String> ownWaiterId) {
+        this.table = table;
+        this.ownWaiterId = ownWaiterId;
+    }
 
     @Override
     public Optional<Holder> inspect(TimedConnection connection, LockName name) throws SQLException {

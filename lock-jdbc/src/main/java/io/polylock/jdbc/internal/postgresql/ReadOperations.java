@@ -26,14 +26,24 @@ import java.util.function.Consumer;
 
 /**
  * Acquires, renews and releases readers. One reader takes the same statement as many. Thread-safe.
- *
- * @param groupStarted gets each lock whose group has started while clients wait
  */
-record ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> groupStarted)
-        implements LeaseStatements.OfReaders {
+final class ReadOperations implements LeaseStatements.OfReaders {
 
     /** The TTL that removes a reader. */
     private static final long NO_TTL = 0;
+
+    private final PostgresTable table;
+    private final SqlErrors errors;
+    private final Consumer<LockName> groupStarted;
+
+    /**
+     * @param groupStarted gets each lock whose group has started while clients wait
+     */
+    ReadOperations(PostgresTable table, SqlErrors errors, Consumer<LockName> groupStarted) {
+        this.table = table;
+        this.errors = errors;
+        this.groupStarted = groupStarted;
+    }
 
     @Override
     public Acquisition acquire(TimedConnection connection, LockRequest request) throws SQLException {

@@ -10,13 +10,23 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Creates the lock table if there is none. Other clients may do the same at the same time. */
-record TableCreation(PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
+final class TableCreation {
 
     private static final Duration TIME_LIMIT = Duration.ofSeconds(10);
     private static final String FIND =
             """
             SELECT pg_catalog.to_regclass(:table) IS NOT NULL AS exists, pg_catalog.quote_ident(current_user) AS role
             """;
+
+    private final PostgresTable table;
+    private final OperationExecutor executor;
+    private final PostgresErrors errors;
+
+    TableCreation(PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
+        this.table = table;
+        this.executor = executor;
+        this.errors = errors;
+    }
 
     /**
      * The state before the creation.

@@ -2,8 +2,6 @@
 package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.redis.MasterCursor;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
@@ -12,6 +10,9 @@ import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.ScriptCalls;
+import io.polylock.redissupport.internal.MasterCursor;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Supplier;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
 
 /**
@@ -98,11 +98,11 @@ public final class ClusterInspection implements Inspection {
                 .map(key -> keys.nameAt(ReplyValues.text(key)))
                 .flatMap(Optional::stream)
                 .toList();
-        List<Supplier<Object>> results =
+        List<ScriptResult> results =
                 cluster.runAll(names.stream().map(calls::inspect).toList(), deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
-            inspection.holder(names.get(i), results.get(i).get()).ifPresent(holders::add);
+            inspection.holder(names.get(i), results.get(i).value()).ifPresent(holders::add);
         }
         return holders;
     }

@@ -4,13 +4,14 @@ package io.polylock.redis.internal.cluster;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.redis.RequestFailures;
-import io.polylock.internal.support.redis.Slots;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.ScriptResult;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Sharding;
@@ -22,7 +23,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
@@ -74,12 +74,14 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         return new Redirector(call, queue, deadline).submit();
     }
 
-    /** Each result waits for its reply. The queue of each master forms the batches, so that a silent master delays no other. */
+    /** Submits all scripts before it waits. The queue of each master forms the batches, so that a silent master delays no other. */
     @Override
-    public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
-        return calls.stream()
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
+        List<CompletableFuture<Object>> replies = calls.stream()
                 .map(call -> submit(call, QueueKind.HOLDER, deadline))
-                .<Supplier<Object>>map(reply -> () -> Futures.resultOf(reply))
+                .toList();
+        return replies.stream()
+                .map(reply -> ScriptResult.of(() -> Futures.resultOf(reply)))
                 .toList();
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.cluster;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import redis.clients.jedis.Protocol.Command;
 
 /**

@@ -2,10 +2,10 @@
 package io.polylock.redis.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.signal.SignalContext;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.net.SocketTimeoutException;

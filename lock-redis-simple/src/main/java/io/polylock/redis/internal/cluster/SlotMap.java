@@ -3,7 +3,7 @@ package io.polylock.redis.internal.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.BackendUrl.Host;
 import java.util.Arrays;
 import java.util.Collections;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

@@ -3,8 +3,8 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;

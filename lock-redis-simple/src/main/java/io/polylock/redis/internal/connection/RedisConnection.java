@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.redis.ReplyValues;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.List;

@@ -3,11 +3,12 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.exceptions.JedisDataException;
 
@@ -93,9 +93,9 @@ public final class PooledScriptExecutor implements NodeExecutor {
     }
 
     @Override
-    public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
+    public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
         return holderQueue.runNow(calls, deadline).stream()
-                .<Supplier<Object>>map(request -> request::reply)
+                .map(request -> ScriptResult.of(request::reply))
                 .toList();
     }
 

@@ -4,11 +4,11 @@ package io.polylock.redis.internal.execution;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redis.internal.script.Script.Route;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BatchedRequest;
 import java.util.ArrayList;

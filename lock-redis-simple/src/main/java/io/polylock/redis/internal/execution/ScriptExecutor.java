@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
 
 /** Runs Lua scripts on Redis. Thread-safe. */

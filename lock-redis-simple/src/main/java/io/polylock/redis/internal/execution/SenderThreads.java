@@ -30,6 +30,8 @@ final class SenderThreads implements Executor, AutoCloseable {
 
     private static final Duration KEEP_FURTHER_ALIVE = Duration.ofSeconds(1);
     private static final String JOB = "sender";
+
+    @SuppressWarnings("UnnecessaryLambda") // a marker, which is compared by identity
     private static final Runnable END = () -> {};
 
     private final BackendThreads threads;

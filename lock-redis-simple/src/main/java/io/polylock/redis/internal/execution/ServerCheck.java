@@ -3,11 +3,11 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.EvictionWarning;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.EvictionWarning;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.regex.Matcher;

@@ -12,7 +12,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Sends the requests of a quorum to one Redis server, without a waiting thread. Thread-safe. */
-public record RedisAsyncQuorumMember(RedisAsyncRequests requests) implements AsyncQuorumMember {
+public final class RedisAsyncQuorumMember implements AsyncQuorumMember {
+
+    private final RedisAsyncRequests requests;
+
+    public RedisAsyncQuorumMember(RedisAsyncRequests requests) {
+        this.requests = requests;
+    }
 
     @Override
     public LockBackend backend() {

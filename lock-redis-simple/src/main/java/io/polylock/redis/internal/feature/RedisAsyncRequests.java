@@ -15,9 +15,28 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Sends requests for which no thread waits. They always share the round trips of a queue. Thread-safe. */
-public record RedisAsyncRequests(
-        LockBackend backend, RedisOperations operations, AsyncScriptExecutor executor, ClosableScriptExecutor closable)
-        implements AsyncRequests {
+public final class RedisAsyncRequests implements AsyncRequests {
+
+    private final LockBackend backend;
+    private final RedisOperations operations;
+    private final AsyncScriptExecutor executor;
+    private final ClosableScriptExecutor closable;
+
+    public RedisAsyncRequests(
+            LockBackend backend,
+            RedisOperations operations,
+            AsyncScriptExecutor executor,
+            ClosableScriptExecutor closable) {
+        this.backend = backend;
+        this.operations = operations;
+        this.executor = executor;
+        this.closable = closable;
+    }
+
+    @Override
+    public LockBackend backend() {
+        return backend;
+    }
 
     @Override
     public CompletionStage<Acquisition> tryAcquire(LockRequest request) {

@@ -5,14 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.RequestFailures;
-import io.polylock.internal.support.redis.ScanPage;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.redis.internal.script.ReplyParser;
 import io.polylock.redis.internal.script.ScriptCalls;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.RequestFailures;
+import io.polylock.redissupport.internal.ScanPage;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;

@@ -11,7 +11,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The requests of a quorum to one Redis server, which is one of its nodes. Thread-safe. */
-public record RedisQuorumMember(RedisOperations operations, ScriptExecutor executor) implements QuorumMember {
+public final class RedisQuorumMember implements QuorumMember {
+
+    private final RedisOperations operations;
+    private final ScriptExecutor executor;
+
+    public RedisQuorumMember(RedisOperations operations, ScriptExecutor executor) {
+        this.operations = operations;
+        this.executor = executor;
+    }
 
     @Override
     public Vote.Join join(LockRequest request, Optional<OwnerToken> giver) {

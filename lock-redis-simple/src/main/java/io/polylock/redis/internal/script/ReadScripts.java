@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.redis.ReaderGroups;
+import io.polylock.redissupport.internal.ReaderGroups;
 
 /**
  * The Lua text of the scripts for readers. The rules of {@link LockScripts} apply. The value of the lock is {@code ID shared ENTRY

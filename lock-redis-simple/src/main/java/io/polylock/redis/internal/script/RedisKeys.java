@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.Retention;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package io.polylock.redis.internal.script;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.LockReplies;
-import io.polylock.internal.support.redis.ReaderGroups;
-import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.redissupport.internal.LockReplies;
+import io.polylock.redissupport.internal.ReaderGroups;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.redis.ScanPage;
+import io.polylock.redissupport.internal.ScanPage;
 
 /** The Lua text of the scripts that list locks. */
 final class ScanScripts {

@@ -3,7 +3,7 @@ package io.polylock.redis.internal.script;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.polylock.internal.support.redis.LuaScript;
+import io.polylock.redissupport.internal.LuaScript;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.redis.ConnectionErrors;
+import io.polylock.redissupport.internal.ConnectionErrors;
 import java.net.SocketTimeoutException;
 import java.util.Optional;
 import javax.net.ssl.SSLException;

@@ -3,11 +3,11 @@ package io.polylock.redis.internal.sentinel;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.util.ArrayList;

@@ -3,11 +3,11 @@ package io.polylock.redis.internal.sentinel;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.redis.ReplyValues;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.DirectConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import java.io.IOException;

@@ -8,7 +8,13 @@ import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.UnifiedJedis;
 
 /** Subscribes through the public methods of a Jedis client. The client's own timeouts limit the time for connecting. */
-public record JedisSubscriberTransport(UnifiedJedis client) implements SubscriberTransport {
+public final class JedisSubscriberTransport implements SubscriberTransport {
+
+    private final UnifiedJedis client;
+
+    public JedisSubscriberTransport(UnifiedJedis client) {
+        this.client = client;
+    }
 
     @Override
     public void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort) {

@@ -9,7 +9,13 @@ import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Subscribes on a connection of a pool. The connection is closed afterwards, not returned. */
-public record PooledSubscriberTransport(ConnectionPool pool) implements SubscriberTransport {
+public final class PooledSubscriberTransport implements SubscriberTransport {
+
+    private final ConnectionPool pool;
+
+    public PooledSubscriberTransport(ConnectionPool pool) {
+        this.pool = pool;
+    }
 
     @Override
     public void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort) {

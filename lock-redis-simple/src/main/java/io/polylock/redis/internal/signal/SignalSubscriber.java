@@ -2,8 +2,8 @@
 package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redis.internal.script.RedisErrors;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import java.util.Objects;
 import java.util.Optional;

@@ -19,10 +19,10 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.redis.internal.cluster.ScriptedCluster.Attempt;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -185,13 +185,11 @@ class ClusterRoutingTest {
         cluster.fail(A, 1, noAnswer());
         cluster.fail(A, 2, moved(B));
 
-        List<Supplier<Object>> results = cluster.await(
+        List<ScriptResult> results = cluster.await(
                 () -> cluster.executor.runAll(List.of(CALL, CALL, CALL), cluster.threads.deadlineIn(LIMIT)));
 
-        assertThat(failure(() -> cluster.await(results.get(0)::get)).outcome()).isEqualTo(Outcome.UNKNOWN);
-        assertThat(results.subList(1, 3))
-                .map(result -> cluster.await(result::get))
-                .containsOnly(B);
+        assertThat(results.get(0)).isInstanceOf(ScriptResult.Failed.class);
+        assertThat(results.subList(1, 3)).containsOnly(new ScriptResult.Reply(B));
         assertThat(cluster.nodesOfAttempts()).containsExactly(A, A, B, B);
     }
 

@@ -7,12 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.redis.Slots;
 import io.polylock.memory.VirtualClock;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.Script;
+import io.polylock.redissupport.internal.ScriptResult;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
@@ -32,7 +33,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.HostAndPort;
@@ -187,8 +187,11 @@ final class ScriptedCluster implements AutoCloseable {
         }
 
         @Override
-        public List<Supplier<Object>> runAll(List<Script.Call> calls, Deadline deadline) {
-            throw new AssertionError("the queue of a node forms the batches of a cluster");
+        public List<ScriptResult> runAll(List<Script.Call> calls, Deadline deadline) {
+
+            return calls.stream()
+                    .map(call -> ScriptResult.of(() -> run(call, QueueKind.HOLDER, deadline)))
+                    .toList();
         }
 
         @Override

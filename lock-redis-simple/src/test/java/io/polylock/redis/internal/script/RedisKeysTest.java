@@ -3,7 +3,7 @@ package io.polylock.redis.internal.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.Retention;
 import java.util.HashSet;

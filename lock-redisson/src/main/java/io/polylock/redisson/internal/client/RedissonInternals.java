@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import java.net.InetSocketAddress;
@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -282,7 +282,7 @@ public final class RedissonInternals {
                                 EVALSHA,
                                 parameters)))
                 .toList();
-        Runnable onMissingAnswer = new FutureTask<>(written.get(0).onMissingAnswer, true); // runs once
+        Runnable onMissingAnswer = once(written.get(0).onMissingAnswer);
         List<Sent> sent = new ArrayList<>(written.size());
         for (Sent each : written) {
             each.guard.rejectAfterErrorOf(each.reply);
@@ -301,6 +301,15 @@ public final class RedissonInternals {
         }
         execute(batch, sent);
         return sent;
+    }
+
+    private static Runnable once(Runnable action) {
+        AtomicBoolean done = new AtomicBoolean();
+        return () -> {
+            if (!done.getAndSet(true)) {
+                action.run();
+            }
+        };
     }
 
     private static void execute(CommandBatchService batch, List<Sent> scripts) {

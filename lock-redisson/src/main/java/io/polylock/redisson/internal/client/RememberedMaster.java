@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.client;
 
-import io.polylock.internal.support.redis.OneTimeLog;
+import io.polylock.redissupport.internal.OneTimeLog;
 import java.lang.reflect.Field;
 import java.util.concurrent.atomic.AtomicReference;
 import org.redisson.connection.ConnectionManager;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.client;
 
-import io.polylock.internal.support.redis.LuaScript;
+import io.polylock.redissupport.internal.LuaScript;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.config;
 
-import io.polylock.internal.support.redis.UrlOptions;
+import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.support.Retention;
 import java.io.File;

@@ -2,7 +2,7 @@
 package io.polylock.redisson.internal.config;
 
 import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.redis.OneTimeLog;
+import io.polylock.redissupport.internal.OneTimeLog;
 import java.io.InputStream;
 import java.util.Objects;
 import java.util.Properties;

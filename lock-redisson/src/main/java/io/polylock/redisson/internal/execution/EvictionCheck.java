@@ -2,8 +2,8 @@
 package io.polylock.redisson.internal.execution;
 
 import io.polylock.internal.support.SafeLog;
-import io.polylock.internal.support.redis.EvictionWarning;
 import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redissupport.internal.EvictionWarning;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.util.Set;

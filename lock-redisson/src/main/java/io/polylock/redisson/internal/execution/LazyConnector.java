@@ -3,9 +3,9 @@ package io.polylock.redisson.internal.execution;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.RedissonInternals;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.util.Optional;

@@ -3,8 +3,6 @@ package io.polylock.redisson.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.OneTimeLog;
-import io.polylock.internal.support.redis.RequestFailures;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.RedissonInternals.Sent;
@@ -13,6 +11,8 @@ import io.polylock.redisson.internal.client.ScriptRequest;
 import io.polylock.redisson.internal.client.WaitArgument;
 import io.polylock.redisson.internal.script.LockScripts;
 import io.polylock.redisson.internal.script.ReadScripts;
+import io.polylock.redissupport.internal.OneTimeLog;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import java.net.InetSocketAddress;
 import java.time.Duration;

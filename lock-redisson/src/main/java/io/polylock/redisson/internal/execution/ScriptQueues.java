@@ -6,6 +6,7 @@ import io.polylock.internal.support.Futures;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redisson.internal.client.ScriptRequest;
+import io.polylock.redissupport.internal.ScriptResult;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.support.BackendThreads;
@@ -103,7 +104,7 @@ public final class ScriptQueues {
     }
 
     /** Sends a script for each subject in few round trips from the calling thread, past the queues. */
-    public <T> List<Supplier<Object>> runNow(List<T> subjects, Function<T, ScriptCall> script, Deadline deadline) {
+    public <T> List<ScriptResult> runNow(List<T> subjects, Function<T, ScriptCall> script, Deadline deadline) {
         executor.requireOpen();
         if (subjects.isEmpty()) {
             return List.of();
@@ -113,7 +114,7 @@ public final class ScriptQueues {
                 .toList();
         Master master = master(() -> calls.get(0).get().lockKey());
         return master.queue(Kind.HAND_OVER).runNow(calls, deadline).stream()
-                .<Supplier<Object>>map(request -> request::reply)
+                .map(request -> ScriptResult.of(request::reply))
                 .toList();
     }
 

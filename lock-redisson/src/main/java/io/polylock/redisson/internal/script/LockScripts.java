@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.script;
 
-import io.polylock.internal.support.redis.LuaScript;
-import io.polylock.internal.support.redis.ScanPage;
+import io.polylock.redissupport.internal.LuaScript;
+import io.polylock.redissupport.internal.ScanPage;
 
 /**
  * The Lua scripts, one for each operation. They use the record of an {@code RLock}: a hash with one field, whose name is the

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.script;
 
-import io.polylock.internal.support.redis.LuaScript;
-import io.polylock.internal.support.redis.ReaderGroups;
+import io.polylock.redissupport.internal.LuaScript;
+import io.polylock.redissupport.internal.ReaderGroups;
 
 /**
  * The Lua scripts for readers. The rules of {@link LockScripts} apply. A group is the only field of the lock, so that an {@code RLock}

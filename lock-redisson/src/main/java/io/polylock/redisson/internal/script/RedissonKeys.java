@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.script;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

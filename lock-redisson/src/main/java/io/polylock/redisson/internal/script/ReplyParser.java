@@ -3,11 +3,11 @@ package io.polylock.redisson.internal.script;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.redis.LockReplies;
-import io.polylock.internal.support.redis.OneTimeLog;
-import io.polylock.internal.support.redis.ReaderGroups;
-import io.polylock.internal.support.redis.ReplyValues;
-import io.polylock.internal.support.redis.RequestFailures;
+import io.polylock.redissupport.internal.LockReplies;
+import io.polylock.redissupport.internal.OneTimeLog;
+import io.polylock.redissupport.internal.ReaderGroups;
+import io.polylock.redissupport.internal.ReplyValues;
+import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;

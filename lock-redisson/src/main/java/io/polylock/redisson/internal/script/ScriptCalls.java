@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.script;
 
-import io.polylock.internal.support.redis.LuaScript;
-import io.polylock.internal.support.redis.SharedRenewals;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
+import io.polylock.redissupport.internal.LuaScript;
+import io.polylock.redissupport.internal.SharedRenewals;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;

@@ -3,7 +3,7 @@ package io.polylock.redisson.internal.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.internal.support.redis.Slots;
+import io.polylock.redissupport.internal.Slots;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -33,11 +33,17 @@ import java.util.function.BiFunction;
  * that do not answer or have lost their data. {@link #inspect} and {@link #list} then ask again for about 250 ms before they fail, because
  * an acquisition or a release may be in progress. Locks that do not fit into the time limit of a page come on the next one.
  */
-public record QuorumInspection(Quorum quorum) implements Inspection {
+public final class QuorumInspection implements Inspection {
 
     private static final Duration LEAST_TIME_LIMIT = Duration.ofMillis(1);
     private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(1).toNanos();
     private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(128).toNanos();
+
+    private final Quorum quorum;
+
+    public QuorumInspection(Quorum quorum) {
+        this.quorum = quorum;
+    }
 
     /** Asks again if the answers leave the holder open, because an acquisition or a release may have reached only some nodes. */
     @Override

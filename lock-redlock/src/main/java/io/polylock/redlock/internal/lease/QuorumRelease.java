@@ -9,7 +9,17 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** Releases a lock on all nodes. A node that is down is released when it answers again. */
-public record QuorumRelease(Quorum quorum, QuorumRenewal renewal, LockRequest request) {
+public final class QuorumRelease {
+
+    private final Quorum quorum;
+    private final QuorumRenewal renewal;
+    private final LockRequest request;
+
+    public QuorumRelease(Quorum quorum, QuorumRenewal renewal, LockRequest request) {
+        this.quorum = quorum;
+        this.renewal = renewal;
+        this.request = request;
+    }
 
     public CompletableFuture<Ownership> run() {
         quorum.requireOpen();

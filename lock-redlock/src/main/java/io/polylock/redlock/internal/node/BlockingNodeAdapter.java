@@ -21,10 +21,23 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** Runs the requests to a node on threads, because its backend has only blocking ones. Thread-safe. */
-public record BlockingNodeAdapter(LockBackend backend, NodeThreads threads) implements AsyncQuorumMember {
+public final class BlockingNodeAdapter implements AsyncQuorumMember {
 
     /** The grant of a node that is no {@link QuorumMember}. Its values have no meaning. */
     private static final Vote.Joined PLAIN_GRANT = new Vote.Joined(1, "", Duration.ZERO, 0, Vote.Joined.Before.GIVERS);
+
+    private final LockBackend backend;
+    private final NodeThreads threads;
+
+    public BlockingNodeAdapter(LockBackend backend, NodeThreads threads) {
+        this.backend = backend;
+        this.threads = threads;
+    }
+
+    @Override
+    public LockBackend backend() {
+        return backend;
+    }
 
     @SuppressWarnings("ReferenceEquality") // the first equals of a record generates dozens of classes
     public static boolean isPlainGrant(Vote vote) {

@@ -14,7 +14,17 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Threads for blocking requests to one node. Thread-safe. */
-public record NodeThreads(String node, Executor threads, LockClock clock) {
+public final class NodeThreads {
+
+    private final String node;
+    private final Executor threads;
+    private final LockClock clock;
+
+    public NodeThreads(String node, Executor threads, LockClock clock) {
+        this.node = node;
+        this.threads = threads;
+        this.clock = clock;
+    }
 
     /**
      * Starts a request.

@@ -16,7 +16,13 @@ import java.util.Optional;
  * Release signals of a quorum. A subscription needs a majority of the nodes. One that is slow or refused does not make requests leave out
  * its node. Thread-safe.
  */
-public record QuorumReleaseSignals(Quorum quorum) implements ReleaseSignals {
+public final class QuorumReleaseSignals implements ReleaseSignals {
+
+    private final Quorum quorum;
+
+    public QuorumReleaseSignals(Quorum quorum) {
+        this.quorum = quorum;
+    }
 
     @Override
     public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * of two exceptions. Each is called only when a rule needs it.
  *
  * @param featureAbsent creates the exception for the name of a feature
- * @param neverInTime creates the exception for the failure of the last attempt
+ * @param neverInTime creates the exception for the number of attempts and the failure of the last one
  */
 public record Harness(
         Supplier<LockBackend> backend,
@@ -30,4 +30,4 @@ public record Harness(
         Supplier<String> classPath,
         BiFunction<LockBackend, ManagerOptions, LockManager> manager,
         Function<String, FeatureAbsentException> featureAbsent,
-        Function<RuntimeException, NotVerifiedException> neverInTime) {}
+        BiFunction<Integer, RuntimeException, NotVerifiedException> neverInTime) {}

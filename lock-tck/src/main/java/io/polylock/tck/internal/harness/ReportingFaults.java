@@ -11,7 +11,15 @@ import java.util.function.Consumer;
  * Calls the hooks of a test harness, and reports each fault of the store by the name of its hook. Faults of a connection or a pool
  * are not reported, because they end with their client.
  */
-public record ReportingFaults(FaultInjector hooks, Consumer<String> injected) implements FaultInjector {
+public final class ReportingFaults implements FaultInjector {
+
+    private final FaultInjector hooks;
+    private final Consumer<String> injected;
+
+    public ReportingFaults(FaultInjector hooks, Consumer<String> injected) {
+        this.hooks = hooks;
+        this.injected = injected;
+    }
 
     @Override
     public void pause() {

@@ -24,7 +24,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Acquires the locks of a call on its thread, runs it, and releases the locks after it or after its transaction. */
-public record BlockingCall(LockedCall call, Transactions transactions) {
+public final class BlockingCall {
+
+    private final LockedCall call;
+    private final Transactions transactions;
+
+    public BlockingCall(LockedCall call, Transactions transactions) {
+        this.call = call;
+        this.transactions = transactions;
+    }
 
     public @Nullable Object run() throws Throwable {
         ThreadLeases thread = ThreadLeases.current();

@@ -29,9 +29,19 @@ import org.hibernate.type.EntityType;
  * Reads copies of entities on the connection of their session, with one query for each class or collection role. A stateless session
  * runs no callbacks, and leaves the application's objects and the second-level cache alone.
  */
-record StoredEntities(SessionImplementor session, SharedSessionContractImplementor reader, Rollback rollback) {
+final class StoredEntities {
 
     private static final int IDS_PER_QUERY = 500;
+
+    private final SessionImplementor session;
+    private final SharedSessionContractImplementor reader;
+    private final Rollback rollback;
+
+    StoredEntities(SessionImplementor session, SharedSessionContractImplementor reader, Rollback rollback) {
+        this.session = session;
+        this.reader = reader;
+        this.rollback = rollback;
+    }
 
     interface Rollback {
         void run() throws SQLException;

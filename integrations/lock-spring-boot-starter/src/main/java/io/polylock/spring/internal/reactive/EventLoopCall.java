@@ -16,7 +16,15 @@ import java.util.stream.Stream;
 import reactor.core.scheduler.Schedulers;
 
 /** Runs a method that returns a future on a worker thread, because its caller is an event loop and must not wait. */
-public record EventLoopCall(LockedCall call, Transactions transactions) {
+public final class EventLoopCall {
+
+    private final LockedCall call;
+    private final Transactions transactions;
+
+    public EventLoopCall(LockedCall call, Transactions transactions) {
+        this.call = call;
+        this.transactions = transactions;
+    }
 
     public static boolean isNeeded() {
         return Schedulers.isInNonBlockingThread() && !ThreadLeases.holdsLocks();

@@ -12,11 +12,17 @@ import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
  * Ends the event loops of Spring Boot's MongoDB clients, which keep the JVM alive. Spring Boot creates them for each client, but
  * ends only those of the last, and the driver of lock-mongodb gives a reactive application a second client.
  */
-public record MongoEventLoops(DefaultSingletonBeanRegistry beans) implements BeanPostProcessor, AopInfrastructureBean {
+public final class MongoEventLoops implements BeanPostProcessor, AopInfrastructureBean {
 
     private static final Set<String> CLIENTS = Set.of("mongo", "reactiveStreamsMongoClient");
     private static final String CUSTOMIZER = "nettyDriverCustomizer";
     private static final String FIELD = "eventLoopGroup";
+
+    private final DefaultSingletonBeanRegistry beans;
+
+    public MongoEventLoops(DefaultSingletonBeanRegistry beans) {
+        this.beans = beans;
+    }
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {

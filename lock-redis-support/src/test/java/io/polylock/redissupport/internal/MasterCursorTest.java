@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.polylock.internal.support.redis.MasterCursor.Master;
+import io.polylock.redissupport.internal.MasterCursor.Master;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import io.polylock.internal.support.Causes;
 import java.net.SocketTimeoutException;

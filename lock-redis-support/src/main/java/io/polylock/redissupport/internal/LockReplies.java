@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -21,24 +21,13 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Lets exclusive leases with the same TTL share a script, which renews all of them or none. If it does not confirm them, each lease gets
  * a script of its own. So neither a lost lease, nor a forbidden key, nor a proxy that keeps the keys on several servers fails the other
  * leases. Thread-safe.
- *
- * @param isCluster a cluster gets a script for each lease, because few leases have the same slot
- * @param scripts runs one script for each list of leases, and returns one result for each script, which gives its reply or throws its failure
- * @param ownership translates the reply of such a script
- * @param probe runs {@link #PROBE} on the locks of the requests, and returns its reply
  */
-public record SharedRenewals(
-        BooleanSupplier isCluster,
-        BiFunction<List<List<LockRequest>>, Deadline, List<Supplier<Object>>> scripts,
-        Function<Object, Ownership> ownership,
-        BiFunction<List<LockRequest>, Deadline, Object> probe)
-        implements BatchRenewal {
+public final class SharedRenewals implements BatchRenewal {
 
     /** KEYS: locks. Returns a character for each: 1 if it is taken, and 0 if not. */
     public static final String PROBE =
@@ -57,6 +46,28 @@ public record SharedRenewals(
     private static final int MOST_BYTES_OF_NAMES = 4096;
 
     private static final RenewResult RENEWED = new RenewResult.Answered(Ownership.HELD);
+
+    private final BooleanSupplier isCluster;
+    private final BiFunction<List<List<LockRequest>>, Deadline, List<ScriptResult>> scripts;
+    private final Function<Object, Ownership> ownership;
+    private final BiFunction<List<LockRequest>, Deadline, Object> probe;
+
+    /**
+     * @param isCluster a cluster gets a script for each lease, because few leases have the same slot
+     * @param scripts runs one script for each list of leases, and returns one result for each script
+     * @param ownership translates the reply of such a script
+     * @param probe runs {@link #PROBE} on the locks of the requests, and returns its reply
+     */
+    public SharedRenewals(
+            BooleanSupplier isCluster,
+            BiFunction<List<List<LockRequest>>, Deadline, List<ScriptResult>> scripts,
+            Function<Object, Ownership> ownership,
+            BiFunction<List<LockRequest>, Deadline, Object> probe) {
+        this.isCluster = isCluster;
+        this.scripts = scripts;
+        this.ownership = ownership;
+        this.probe = probe;
+    }
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests) {
@@ -94,9 +105,9 @@ public record SharedRenewals(
         return scripts.apply(leases, deadline).stream().map(this::translate).toList();
     }
 
-    private RenewResult translate(Supplier<Object> result) {
+    private RenewResult translate(ScriptResult result) {
         try {
-            return new RenewResult.Answered(ownership.apply(result.get()));
+            return new RenewResult.Answered(ownership.apply(result.value()));
         } catch (LockBackendException e) {
             return new RenewResult.Failed(e);
         }

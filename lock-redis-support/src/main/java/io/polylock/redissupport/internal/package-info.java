@@ -4,6 +4,6 @@
  * slots, batch renewal and the listing of several masters. Code that needs a type of Jedis or Redisson belongs to its backend. Not an API.
  */
 @NullMarked
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import org.jspecify.annotations.NullMarked;

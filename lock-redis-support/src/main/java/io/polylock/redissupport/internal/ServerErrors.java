@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support.redis;
+package io.polylock.redissupport.internal;
 
 import io.polylock.LockBackendException.Outcome;
 import java.util.Locale;
@@ -10,12 +10,8 @@ import java.util.regex.Pattern;
 
 /**
  * Converts the errors of Redis servers to outcomes and messages. The components are the texts that differ between the backends.
- *
- * @param keys the rule that permits the keys of locks
- * @param channels the rule that permits their channels
- * @param unnamedCommands the rules for commands that a script calls by a variable
  */
-public record ServerErrors(String keys, String channels, String unnamedCommands) {
+public final class ServerErrors {
 
     /** The server sends this on a new connection before it reads anything, and closes it. */
     public static final String TOO_MANY_CLIENTS = "ERR max number of clients";
@@ -62,6 +58,21 @@ public record ServerErrors(String keys, String channels, String unnamedCommands)
             "invalid password", "refused the password",
             "operation not permitted", "requires a password",
             "Protocol error: unauthenticated", "requires a password");
+
+    private final String keys;
+    private final String channels;
+    private final String unnamedCommands;
+
+    /**
+     * @param keys the rule that permits the keys of locks
+     * @param channels the rule that permits their channels
+     * @param unnamedCommands the rules for commands that a script calls by a variable
+     */
+    public ServerErrors(String keys, String channels, String unnamedCommands) {
+        this.keys = keys;
+        this.channels = channels;
+        this.unnamedCommands = unnamedCommands;
+    }
 
     /**
      * The meaning of an error.
