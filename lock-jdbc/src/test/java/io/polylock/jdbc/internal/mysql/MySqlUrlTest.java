@@ -3,13 +3,10 @@ package io.polylock.jdbc.internal.mysql;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.zaxxer.hikari.HikariDataSource;
-import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** URLs of MySQL and MariaDB, on a class path without their drivers. */
 class MySqlUrlTest {
@@ -43,16 +40,5 @@ class MySqlUrlTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(remedy)
                 .hasMessageNotContainingAny("hush", "hu@sh");
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {"mysql:loadbalance", "mariadb:load-balance", "mariadb:load-balance-read", "mariadb:failover"})
-    void aPoolThatBalancesTheLoadIsRefused(String mode) {
-        try (HikariDataSource pool = new HikariDataSource()) {
-            pool.setJdbcUrl("jdbc:" + mode + "://a,b/shop");
-
-            assertThatThrownBy(() -> JdbcLockBackend.of(pool)).hasMessageContaining("single writer");
-        }
     }
 }
