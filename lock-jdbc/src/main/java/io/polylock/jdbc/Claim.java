@@ -31,7 +31,7 @@ public final class Claim {
     private static final Duration RETENTION = Duration.ofHours(1);
 
     private static final Duration LONGEST_WAIT = Duration.ofDays(1);
-    private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
+    static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
 
     /** When the rows are compared with the snapshot of the transaction. */
     enum Comparison {

@@ -30,8 +30,6 @@ import javax.sql.DataSource;
  */
 public final class Fence {
 
-    private static final Duration CHECK_TIME_LIMIT = Duration.ofSeconds(10);
-
     private final FenceMaintenance.Connections connections;
     private final FenceName name;
     private final FenceMaintenance maintenance;
@@ -151,6 +149,6 @@ public final class Fence {
      */
     public static boolean isReadOnly(Connection connection) throws SQLException {
         return FenceTable.of(connection, FenceName.DEFAULT)
-                .isReadOnly(new FenceConnection(connection, Deadline.in(CHECK_TIME_LIMIT)));
+                .isReadOnly(new FenceConnection(connection, Deadline.in(Claim.CHECK_TIME_LIMIT)));
     }
 }

@@ -85,6 +85,7 @@ public final class HostListScenarios {
                 test("roles swapped while both servers were stopped", servers, HostListScenarios::followsSwappedRoles),
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
+                test("a pool whose driver stays on the replica", servers, HostListScenarios::leavesAPoolOnTheReplica),
                 test("idle manager on a former primary", servers, HostListScenarios::distrustsARestartedWriter),
                 test("promotion by a restart", servers, HostListScenarios::followsASwitchoverToARestartedHost),
                 test("replica made writable by mistake", servers, HostListScenarios::staysWithAWriterThatWorks),
@@ -182,6 +183,16 @@ public final class HostListScenarios {
             assertGrantsNothing(client);
             first.promote();
             assertGrantsOn(first, client);
+        }
+    }
+
+    private void leavesAPoolOnTheReplica() {
+        second.demote();
+        try (Pool.Client client = Pool.APPLICATION.open(url, 2)) {
+            first.demote();
+            second.promote();
+
+            Eventually.until(Outages.PATIENCE, () -> isGrantedOn(second, client));
         }
     }
 

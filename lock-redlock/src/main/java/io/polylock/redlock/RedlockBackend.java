@@ -26,6 +26,7 @@ import io.polylock.spi.Handover;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
@@ -211,6 +212,11 @@ public final class RedlockBackend implements LockBackend {
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         return BackendFeature.find(features, type);
+    }
+
+    @Override
+    public void checkCaller(LockName name) {
+        quorum.nodes().forEach(node -> node.checkCaller(name));
     }
 
     @Override

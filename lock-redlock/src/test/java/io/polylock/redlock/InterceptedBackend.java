@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -60,8 +61,8 @@ final class InterceptedBackend {
             if (method.getName().equals("backend")) {
                 return node.get();
             }
-            boolean sendsNoRequest =
-                    method.getName().equals("close") || method.getName().equals("leftToOthers");
+            boolean sendsNoRequest = Set.of("close", "leftToOthers", "hasForeignHolder", "checkCaller")
+                    .contains(method.getName());
             if (method.getDeclaringClass() != Object.class && !sendsNoRequest) {
                 interceptor.before(method.getName(), answerWithin(arguments));
             }

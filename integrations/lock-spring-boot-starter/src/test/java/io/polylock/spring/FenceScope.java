@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.polylock.LockBackendException;
@@ -49,6 +50,20 @@ record FenceScope(RunningShop shop) {
                 .singleElement()
                 .asString()
                 .contains("'accounts/2'", "Methods.onAccount", "LockedCalls");
+
+        assertThat(Application.isFree(manager, "stock:2")).isTrue();
+        Eventually.until(PATIENCE, () -> shop.log.messages().size() == 2);
+        assertThat(shop.log.messages().get(1)).contains("'stock:2'", "Methods.onStock");
+    }
+
+    void aReadOnlyTargetOfARoutingDataSourceClaimsNothing() {
+        shop.methods.required(shop::assertRowIsLocked);
+
+        assertThatCode(() -> RunningShop.onOtherThread(() -> {
+                    Thread.currentThread().setName("on the replica");
+                    shop.methods.required(shop::read);
+                }))
+                .doesNotThrowAnyException();
     }
 
     /** The name of the table is a reserved word. */

@@ -25,6 +25,9 @@ record FencedLosses(RunningShop shop) {
         shop.methods.plain(() -> shop.transaction("first", unnoticedLoss));
 
         assertThat(shop.count()).isEqualTo(before + 2);
+        assertThat(shop.log.messages())
+                .anyMatch(message -> message.contains("outside that transaction was not protected"));
+        shop.log.clear();
         assertThatExceptionOfType(LeaseLostException.class)
                 .isThrownBy(() -> shop.methods.unfenced(() -> shop.transaction("first", unnoticedLoss)));
     }

@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -23,6 +24,15 @@ record FencedOpenInView(RunningShop shop) {
 
     /** The last holder has lost its lock, and commits while the claim waits for it. */
     void theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited() throws SQLException {
+        behindTheLastHolder(Runnable::run, shop.methods::required);
+        assertThat(shop.count()).isEqualTo(11);
+
+        behindTheLastHolder(shop.methods::plain, change -> shop.transaction("first", change));
+        assertThat(shop.count()).isEqualTo(22);
+    }
+
+    private void behindTheLastHolder(Consumer<Runnable> aroundAll, Consumer<Runnable> aroundChange)
+            throws SQLException {
         shop.methods.required(() -> {});
         EntityManagerFactory entities = shop.context.getBean(EntityManagerFactory.class);
         try (EntityManager ofRequest = entities.createEntityManager();
@@ -31,7 +41,7 @@ record FencedOpenInView(RunningShop shop) {
             Stream.of("BEGIN", "UPDATE polylock_fence SET token = token", "UPDATE tally SET n = n + 10")
                     .forEach(last::execute);
             TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
-            FencedShop.Tally tally = ofRequest.find(FencedShop.Tally.class, 1L);
+
             String waiting = shop.isPostgres()
                     ? "SELECT 1 FROM pg_locks WHERE NOT granted"
                     : "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE '%ON DUPLICATE%' AND ID <> CONNECTION_ID()";
@@ -43,14 +53,16 @@ record FencedOpenInView(RunningShop shop) {
                     })
                     .start();
 
-            shop.methods.required(() -> {
-                tally.n++;
-                shop.assertRowIsLocked();
+            aroundAll.accept(() -> {
+                FencedShop.Tally tally = ofRequest.find(FencedShop.Tally.class, 1L);
+                aroundChange.accept(() -> {
+                    tally.n++;
+                    shop.assertRowIsLocked();
+                });
             });
         } finally {
             TransactionSynchronizationManager.unbindResource(entities);
         }
-        assertThat(shop.count()).isEqualTo(11);
     }
 
     void entitiesFromUnderTheLockAreNotCompared() {

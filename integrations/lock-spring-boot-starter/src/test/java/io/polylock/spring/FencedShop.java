@@ -6,6 +6,8 @@ import io.polylock.LockMode;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import java.sql.Connection;
+import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -14,6 +16,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Primary;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -92,6 +95,9 @@ class FencedShop {
         @Transactional
         public void onAccount(int id) {}
 
+        @Locked(key = "'stock:' + #p0")
+        public void onStock(int id) {}
+
         @Locked("a")
         public Mono<String> reactive() {
             return Mono.just("result");
@@ -127,6 +133,16 @@ class FencedShop {
     @Bean
     @Primary
     PlatformTransactionManager first(Environment settings, DataSource pool, EntityManagerFactory entities) {
+        if (settings.containsProperty("routing")) {
+            return new JdbcTransactionManager(new DriverManagerDataSource(settings.getRequiredProperty("url")) {
+                @Override
+                public Connection getConnection() throws SQLException {
+                    Connection connection = super.getConnection();
+                    connection.setReadOnly(Thread.currentThread().getName().equals("on the replica"));
+                    return connection;
+                }
+            });
+        }
         if (settings.containsProperty("lazy")) {
             return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(new DelegatingDataSource(pool)));
         }

@@ -55,6 +55,9 @@ class FencedTransactionsIT {
         try (RunningShop shop = new RunningShop(url, "polylock.fence-table=order", "read-only-second=true")) {
             new FenceScope(shop).anotherTableAndAReadOnlyDatabase();
         }
+        try (RunningShop shop = new RunningShop(url, "routing=true")) {
+            new FenceScope(shop).aReadOnlyTargetOfARoutingDataSourceClaimsNothing();
+        }
         try (RunningShop shop = new RunningShop(url, "lazy=true")) {
             new FenceScope(shop).aLazyDataSourceClaimsAtTheFirstStatement();
             new FenceRefusals(shop).aStaleSnapshotIsRefusedAndCannotCommit();

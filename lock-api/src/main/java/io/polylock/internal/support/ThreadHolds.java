@@ -23,7 +23,7 @@ public final class ThreadHolds {
     public record Offer(Lease lease, int permits, Supplier<Runnable> sharing) {}
 
     /** Concurrent, because a JTA transaction may end on another thread. */
-    @SuppressWarnings("ThreadLocalUsage") // each manager has its own, and an empty map is removed
+    @SuppressWarnings("ThreadLocalUsage") // both instances are static
     private final ThreadLocal<Map<List<Object>, Offer>> offers = new ThreadLocal<>();
 
     private ThreadHolds() {}

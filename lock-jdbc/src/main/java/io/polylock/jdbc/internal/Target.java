@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal;
 
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.spi.BackendUrl;
 import java.lang.System.Logger.Level;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -20,7 +21,9 @@ public record Target(ConnectionSource connections, Optional<Product> product, Un
     public static Target ofApplication(DataSource dataSource) {
         String type = dataSource.getClass().getSimpleName();
         String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        ConnectionSource connections = ConnectionSource.ofApplication(dataSource, Product.syntaxes());
+        ConnectionSource connections =
+                ConnectionSource.ofApplication(dataSource, Product.syntaxes(), url -> Product.ofUrl(url)
+                        .map(product -> product.parse(BackendUrl.parse(url)).pool()));
         Optional<Product> known = connections.pool().url().flatMap(Product::ofUrl);
         if (!connections.canListen()) {
             SafeLog.log(

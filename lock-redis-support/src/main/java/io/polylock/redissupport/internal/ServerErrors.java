@@ -9,7 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Converts the errors of Redis servers to outcomes and messages. The components are the texts that differ between the backends.
+ * Converts the errors of Redis servers to outcomes and messages. Its constructor takes the texts that differ between the backends.
  */
 public final class ServerErrors {
 

@@ -87,9 +87,12 @@ public final class LentConnection {
     /** Breaks a connection and returns it, so that its pool does not lend it again. */
     public static void discard(Connection lent, Connection forStatements) {
         Optional<DruidPool> druid = DruidPool.of(lent);
+        Optional<Connection> driver = DriverValue.read(DRIVERS, lent, Connection.class);
         // a socket with TLS would wait for a silent server for as long as for an answer
         BestEffort.quietly(() -> forStatements.setNetworkTimeout(Runnable::run, 1));
         abort(forStatements);
+        // with several hosts, a driver would keep an aborted connection open, in order to reconnect it
+        driver.ifPresent(LentConnection::close);
         evictFromAgroal(lent);
         // most pools drop a connection only after they have seen a connection error
         BestEffort.quietly(() -> lent.prepareStatement("SELECT 1").close());

@@ -35,6 +35,7 @@ public final class MySqlErrors {
     private static final Set<Integer> WRONG_STRUCTURE = Set.of(1054, 1176, 1364, 1406);
     private static final Set<Integer> CHECK_VIOLATED = Set.of(3819, 4025);
     private static final Set<Integer> NO_RIGHT = Set.of(1142, 1143);
+    private static final int READ_ONLY_SESSION = 1792;
     private static final int NODE_NOT_READY = 1047;
     private static final int INTERRUPTED = 1317;
     private static final int NO_TABLE = 1146;
@@ -160,6 +161,9 @@ public final class MySqlErrors {
 
     /** The innermost number of an error of the server, or 0 for an error of the driver. */
     private static int number(Throwable failure) {
+        if (String.valueOf(failure.getMessage()).startsWith("Connection is read-only")) {
+            return READ_ONLY_SESSION; // Connector/J refuses the statement itself
+        }
         return Causes.of(failure).chain().stream()
                 .map(cause -> cause instanceof SQLException error ? error.getErrorCode() : SqlErrors.vendorCode(cause))
                 .filter(number -> number > 0)

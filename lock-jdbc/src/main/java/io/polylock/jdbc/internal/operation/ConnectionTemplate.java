@@ -13,6 +13,7 @@ import io.polylock.jdbc.internal.hosts.LentHosts;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
+import io.polylock.jdbc.internal.pool.SparePool;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
@@ -36,6 +37,7 @@ import java.util.function.Predicate;
  *       connections are replaced and the operation continues. An application's HikariCP pool replaces its connections too.
  *   <li>A connection to a read-only server is closed. The backend's own pool replaces the others, as it does after a statement got no
  *       answer for 1 s. In an application's pool only a {@link PrimarySearch} closes them, and those to a former primary ({@link LentHosts}).
+ *       If it finds nothing, a {@link SparePool} may take over.
  * </ol>
  */
 final class ConnectionTemplate {
@@ -67,12 +69,15 @@ final class ConnectionTemplate {
     private final PrimarySearch primarySearch = new PrimarySearch();
 
     private final LentHosts lentHosts = new LentHosts();
+    private final SparePool sparePool;
+    private volatile Optional<ConnectionTemplate> onSparePool = Optional.empty();
 
     ConnectionTemplate(ConnectionSource source, DialectSource dialects) {
         this.source = source;
         this.pool = source.pool();
         this.threads = source.threads();
         this.dialects = dialects;
+        this.sparePool = new SparePool(source);
     }
 
     /**
@@ -125,6 +130,9 @@ final class ConnectionTemplate {
      * @param closesConnection tells by the result whether the connection must not be used again
      */
     <T> T runOnWorker(PendingOperation<T> pending, Predicate<T> closesConnection) {
+        if (onSparePool.isPresent()) {
+            return onSparePool.get().runOnWorker(pending, closesConnection);
+        }
         Optional<Deadline> search = Optional.empty();
         while (true) {
             BorrowedConnection borrowed = borrow(pending.deadline());
@@ -146,8 +154,13 @@ final class ConnectionTemplate {
                     borrowed.keepOutdated();
                     throw e;
                 }
-                if (pending.discards().add(Discards.Reason.READ_ONLY) > pool.concurrency()
-                        || search.get().hasPassed()) {
+                boolean sawNewConnection = pending.discards().add(Discards.Reason.READ_ONLY) > pool.concurrency();
+                if (sawNewConnection || search.get().hasPassed()) {
+                    if (sawNewConnection || primarySearch.isRepeated()) {
+                        sparePool.tryOpen(
+                                this::isOnPrimary,
+                                spare -> onSparePool = Optional.of(new ConnectionTemplate(spare, dialects)));
+                    }
                     throw e;
                 }
                 pending.requeue();
@@ -156,6 +169,16 @@ final class ConnectionTemplate {
                 borrowed.giveBack();
             }
         }
+    }
+
+    private boolean isOnPrimary(Connection connection) throws SQLException {
+        Node node = dialects.of(connection).node(connection, threads.clock());
+        return node.role() == Node.Role.WRITER
+                && lentHosts.accepts(LentConnection.host(connection).orElseThrow(), () -> node);
+    }
+
+    void close() {
+        sparePool.close();
     }
 
     /** Breaks the connection of an operation whose deadline has passed, so that its thread returns. */

@@ -170,6 +170,7 @@ public final class OperationExecutor implements AutoCloseable {
     public void close() {
         background.finish();
         threads.close();
+        connections.close();
     }
 
     private void acquire(PermitRequest request) {

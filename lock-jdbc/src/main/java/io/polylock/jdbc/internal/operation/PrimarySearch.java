@@ -36,6 +36,11 @@ final class PrimarySearch {
         return Optional.of(ofOperation.share(2, Duration.ZERO).within(LENGTH));
     }
 
+    /** Whether the search before this one has found nothing. */
+    synchronized boolean isRepeated() {
+        return pause.equals(LONGEST_PAUSE);
+    }
+
     /** Ends the pause, because the remaining connections to the former primary are of no use. */
     synchronized void found() {
         pause = FIRST_PAUSE;

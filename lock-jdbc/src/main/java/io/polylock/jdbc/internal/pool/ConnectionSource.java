@@ -8,6 +8,7 @@ import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
+import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.hosts.Hosts;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.hosts.SingleWriter;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import javax.sql.DataSource;
 
@@ -31,6 +33,7 @@ import javax.sql.DataSource;
  * @param pool the size and state of that pool
  * @param forListening for the connection that receives notifications
  * @param onNoAnswer gets the {@link LockClock#nanoTime} at which a statement was sent that got no answer for long
+ * @param planOfUrl gives the settings of an own pool for a URL, where such a pool may replace this one
  * @param onClose closes what the backend has opened
  */
 public record ConnectionSource(
@@ -39,6 +42,7 @@ public record ConnectionSource(
         PoolState pool,
         DataSource forListening,
         LongConsumer onNoAnswer,
+        Function<String, Optional<Plan>> planOfUrl,
         Runnable onClose) {
 
     private static final Duration CLOSE_TIME_LIMIT = Duration.ofSeconds(1);
@@ -70,17 +74,24 @@ public record ConnectionSource(
      *
      * @param syntaxes the URLs of the supported databases
      */
-    public static ConnectionSource ofApplication(DataSource dataSource, List<UrlSyntax> syntaxes) {
+    public static ConnectionSource ofApplication(
+            DataSource dataSource, List<UrlSyntax> syntaxes, Function<String, Optional<Plan>> planOfUrl) {
         BackendThreads threads = newThreads();
         return new ConnectionSource(
-                threads, dataSource, PoolState.of(dataSource, syntaxes, threads), dataSource, sent -> {}, () -> {});
+                threads,
+                dataSource,
+                PoolState.of(dataSource, syntaxes, threads),
+                dataSource,
+                sent -> {},
+                planOfUrl,
+                () -> {});
     }
 
     /** The same connections for a further backend. On the data source of an application, it outlasts the close of the first one. */
     public ConnectionSource forAnotherBackend() {
         return pool.isOwn()
                 ? this
-                : new ConnectionSource(newThreads(), forOperations, pool, forListening, onNoAnswer, onClose);
+                : new ConnectionSource(newThreads(), forOperations, pool, forListening, onNoAnswer, planOfUrl, onClose);
     }
 
     private static BackendThreads newThreads() {
@@ -89,9 +100,25 @@ public record ConnectionSource(
 
     /** Creates a pool that opens no connection before the first request. */
     public static ConnectionSource openPool(Plan plan) {
+        return openPool(plan, host -> host::getConnection);
+    }
+
+    /** Creates an own pool with the hosts, credentials and session settings of this one, if it is HikariCP with a list of hosts. */
+    public Optional<ConnectionSource> openPoolLikeThis() {
+        return pool.url().filter(HostList::isIn).flatMap(url -> pool.hikari()).flatMap(original -> planOfUrl
+                .apply(HostList.urlLike(original))
+                .map(plan -> {
+                    plan.config.setMaximumPoolSize(pool.concurrency());
+                    plan.config.setConnectionInitSql(original.getConnectionInitSql());
+                    plan.config.setCatalog(original.getCatalog());
+                    return openPool(plan, host -> () -> DirectConnection.open(host, original));
+                }));
+    }
+
+    private static ConnectionSource openPool(Plan plan, Function<DataSource, SqlSupplier<Connection>> login) {
         BackendThreads threads = newThreads();
         Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
-        plan.hosts.forEach((name, host) -> hosts.put(name, host::getConnection));
+        plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
         Optional<SingleWriter> writer = hosts.size() == 1
                 ? Optional.empty()
                 : Optional.of(new SingleWriter(new Hosts(hosts, plan.nodes, threads)));
@@ -107,6 +134,7 @@ public record ConnectionSource(
                 state,
                 new RetryingDataSource(connector, opened -> opened, threads.clock()),
                 sent -> writer.ifPresent(present -> present.doubt(sent)),
+                url -> Optional.empty(),
                 () -> close(pool, threads));
     }
 

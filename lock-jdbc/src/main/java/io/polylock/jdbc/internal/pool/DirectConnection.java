@@ -80,7 +80,7 @@ public final class DirectConnection {
     }
 
     /** Connects with the current credentials of a pool. */
-    private static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
+    static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
         if (hasCredentialsProvider(pool)) {
             Credentials credentials = pool.getCredentialsProvider().getCredentials();
             return connections.getConnection(credentials.getUsername(), credentials.getPassword());

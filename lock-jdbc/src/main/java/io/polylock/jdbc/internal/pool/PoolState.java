@@ -98,6 +98,11 @@ public final class PoolState {
                 .orElse(Integer.MAX_VALUE);
     }
 
+    /** Empty for another kind of data source. */
+    Optional<HikariDataSource> hikari() {
+        return hikari;
+    }
+
     /** The URL of the pool. Empty if it is unknown. Must not be logged. */
     public Optional<String> url() {
         return hikari.map(HikariDataSource::getJdbcUrl);

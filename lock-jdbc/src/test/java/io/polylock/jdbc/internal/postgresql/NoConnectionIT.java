@@ -37,6 +37,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -122,7 +123,7 @@ class NoConnectionIT {
     @Test
     void aDiagnosisOfAPoolExpires() {
         try (HikariDataSource pool = pool(UNREACHABLE)) {
-            ConnectionSource source = ConnectionSource.ofApplication(pool, Product.syntaxes());
+            ConnectionSource source = ConnectionSource.ofApplication(pool, Product.syntaxes(), any -> Optional.empty());
             PoolState state = source.pool();
             state.startDiagnosis(Deadline.in(Duration.ofMillis(500)), source.threads());
             Eventually.until(Duration.ofSeconds(20), () -> state.failure().isPresent());

@@ -21,6 +21,7 @@ import io.polylock.spi.LockBackend;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -105,7 +106,7 @@ class OpenTransactionsIT {
         SignalSubscriptions subscriptions = new SignalSubscriptions();
         subscriptions.add("watched", new NoOpSignalListener());
         return new NotificationListener(
-                ConnectionSource.ofApplication(source, List.of()),
+                ConnectionSource.ofApplication(source, List.of(), any -> Optional.empty()),
                 "client",
                 new PostgresErrors(LockTable.of("polylock"), "the server"),
                 subscriptions,

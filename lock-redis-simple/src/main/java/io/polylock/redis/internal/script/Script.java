@@ -4,6 +4,7 @@ package io.polylock.redis.internal.script;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.redissupport.internal.LuaScript;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -69,15 +70,12 @@ public final class Script {
 
         private CommandArguments command(Command command, byte[] textOrDigest) {
             // keys are added as plain arguments, because Jedis would compute the cluster slot of each declared key
-            CommandArguments built = new CommandArguments(command).addObjects(raw(textOrDigest));
-            if (keys.size() < KEY_COUNTS.size()) {
-                built.addObjects(KEY_COUNTS.get(keys.size()));
-            } else {
-                built.addObjects(keys.size());
-            }
-            keys.forEach(key -> built.addObjects(raw(key.getBytes(UTF_8))));
-            arguments.forEach(argument -> built.addObjects(raw(argument.getBytes(UTF_8))));
-            return built;
+            List<Object> all = new ArrayList<>(2 + keys.size() + arguments.size());
+            all.add(raw(textOrDigest));
+            all.add(keys.size() < KEY_COUNTS.size() ? KEY_COUNTS.get(keys.size()) : keys.size());
+            keys.forEach(key -> all.add(raw(key.getBytes(UTF_8))));
+            arguments.forEach(argument -> all.add(raw(argument.getBytes(UTF_8))));
+            return new CommandArguments(command).addObjects(all);
         }
     }
 

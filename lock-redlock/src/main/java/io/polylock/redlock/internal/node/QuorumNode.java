@@ -8,6 +8,7 @@ import io.polylock.spi.AsyncQuorumMember;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
@@ -59,6 +60,10 @@ public final class QuorumNode {
                 .orElseGet(() -> new BlockingNodeAdapter(backend, threads("node-", REQUEST_THREADS)));
         this.inspections = threads("inspect-", OTHER_THREADS);
         this.subscriptions = threads("subscribe-", OTHER_THREADS);
+    }
+
+    public void checkCaller(LockName lock) {
+        backend.checkCaller(lock);
     }
 
     private NodeThreads threads(String purpose, int count) {

@@ -185,6 +185,9 @@ public final class BlockingCall {
         try (fenced) {
             return ThreadLeases.current().run(call, locks);
         } catch (RuntimeException failure) {
+            if (failure instanceof LockTimeoutException busyRow && call.names().contains(busyRow.lockName())) {
+                throw call.translate(busyRow);
+            }
             throw locks.stream()
                     .flatMap(several -> several.lossBehind(failure).stream())
                     .findFirst()

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.apache.commons.logging.LogFactory;
 
 /** The locks that one {@link Locked} call acquired, and the asynchronous work that runs under them. Thread-safe. */
 public final class HeldLocks {
@@ -263,6 +264,11 @@ public final class HeldLocks {
                 attempts.failed(lost);
                 throw lost;
             }
+            LogFactory.getLog(Locked.class)
+                    .warn(
+                            "The lock '" + lost.lockName()
+                                    + "' was lost, and its call returns normally, because its transaction was committed under the fence."
+                                    + " Work outside that transaction was not protected: move it there, or set fenced = false to get LeaseLostException");
         }
     }
 

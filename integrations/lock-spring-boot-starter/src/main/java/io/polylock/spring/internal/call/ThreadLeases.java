@@ -91,7 +91,13 @@ public final class ThreadLeases {
             Key key = new Key(locks.manager(), lease.lockName());
             held.put(key, locks);
             withdrawals.put(key, ThreadHolds.OF_ANNOTATIONS.add(locks.manager(), locks.offer(lease)));
-            lease.onLost(cause -> reported.add(key));
+            if (ThreadHolds.OF_THREAD_LOCKS
+                    .find(locks.manager(), lease.lockName())
+                    .isPresent()) {
+                reported.add(key); // always checked, because the actions of many calls would pile up on this lease
+            } else {
+                lease.onLost(cause -> reported.add(key));
+            }
         }
         OF_THREAD.set(this);
     }

@@ -19,6 +19,9 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
     public void beforeBegin(TransactionExecution transaction) {
         try {
             FencedCall.beforeBegin();
+            if (!transaction.isReadOnly()) {
+                FencedCall.refreshUnclaimedEntities(database);
+            }
         } catch (RuntimeException | Error refusal) {
             OpenTransaction.of(transaction).ifPresent(open -> open.end(TransactionSynchronization.STATUS_ROLLED_BACK));
             throw refusal;

@@ -6,7 +6,9 @@ import io.polylock.spring.internal.call.CallLeases;
 import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockWait;
 import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.hibernate.HibernateSession;
 import io.polylock.spring.internal.support.ThreadContext;
+import io.polylock.spring.internal.transaction.EntityManagers;
 import io.polylock.spring.internal.transaction.OpenTransaction;
 import io.polylock.spring.internal.transaction.SpringTransactions;
 import java.time.Duration;
@@ -20,7 +22,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.stream.Stream;
 
-/** A running blocking call with an exclusive lease. Says what the fence does not cover of it. */
+/** A running blocking call with a fenced lease. Says what the fence does not cover of it. */
 final class FencedCall {
 
     /** The innermost first. */
@@ -33,6 +35,7 @@ final class FencedCall {
     private final List<HeldLocks> locks;
     private final LockWait wait;
     private final Set<FencedTransaction> joined = Collections.newSetFromMap(new WeakHashMap<>());
+    private final boolean beganWithEntities = SpringTransactions.HAS_JPA && EntityManagers.haveEntities();
     private boolean ranOutsideTransaction;
     private boolean hasReadWithoutRows;
     private boolean hasClaimed;
@@ -50,7 +53,7 @@ final class FencedCall {
         return () -> OF_THREAD.get().pop().end();
     }
 
-    /** Returns the exclusive leases of the running calls, and of earlier calls whose transaction is running its callbacks. */
+    /** Returns the fenced leases of the running calls, and of earlier calls whose transaction is running its callbacks. */
     static List<Lease> leasesOfThread() {
         return Stream.concat(
                         OF_THREAD.get().stream().flatMap(FencedCall::leases),
@@ -109,6 +112,26 @@ final class FencedCall {
      */
     static void beforeBegin() {
         innermost().ifPresent(fenced -> fenced.join(FencedTransaction.writable()));
+    }
+
+    /** Entities that the method has loaded through open-in-view before its first claim may lack the commit of an earlier holder. */
+    static void refreshUnclaimedEntities(FencedDatabase database) {
+        if (SpringTransactions.HAS_JPA && FencedTransaction.writable().isEmpty()) {
+            OF_THREAD.get().stream()
+                    .filter(fenced -> fenced.ranOutsideTransaction && !fenced.hasClaimed && !fenced.beganWithEntities)
+                    .findFirst()
+                    .ifPresent(fenced -> fenced.refreshEntities(database));
+        }
+    }
+
+    private void refreshEntities(FencedDatabase database) {
+        EntityManagers.sessionsOn(database.dataSource())
+                .filter(HibernateSession::isIdleWithEntities)
+                .forEach(session -> {
+                    session.useIdleConnection(
+                            idle -> database.excludeEarlierHolders(idle, wait.remaining(), leasesOfThread()));
+                    session.refresh(call);
+                });
     }
 
     private void join(List<FencedTransaction> transactions) {

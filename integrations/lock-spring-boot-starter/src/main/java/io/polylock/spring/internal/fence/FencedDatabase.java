@@ -10,8 +10,11 @@ import io.polylock.spring.internal.support.PolylockProperties;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -27,7 +30,7 @@ final class FencedDatabase {
     private final BeanFactory beans;
     private final boolean isLazy;
     private volatile boolean isPrepared;
-    private volatile boolean isWritable;
+    private final Set<Object> writable = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     FencedDatabase(DataSource dataSource, String table, BeanFactory beans) {
         this.dataSource = dataSource;
@@ -49,12 +52,15 @@ final class FencedDatabase {
         return isLazy;
     }
 
-    /** Asks the database until it has once been writable. */
+    /** Asks until the answer is no: once for a plain pool, and otherwise for each physical connection, because it may lead to a replica. */
     boolean isReadOnly(Connection connection) throws SQLException {
-        if (!isWritable && !Fence.isReadOnly(connection)) {
-            isWritable = true;
+        Object target = LazyConnections.isPlainPool(dataSource)
+                ? dataSource
+                : connection.getMetaData().getConnection().unwrap(Connection.class);
+        if (!writable.contains(target) && !Fence.isReadOnly(connection)) {
+            writable.add(target);
         }
-        return !isWritable;
+        return !writable.contains(target);
     }
 
     /** Lets no earlier holder commit any more. The transaction of the method reports a failure of the database. */

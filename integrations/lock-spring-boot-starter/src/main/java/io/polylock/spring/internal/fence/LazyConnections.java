@@ -19,13 +19,17 @@ final class LazyConnections {
     /** Returns false, and changes nothing, if the data source is not lazy or has only one pool behind it. */
     static boolean watch(DataSource dataSource, Runnable beforeStatement) {
         Optional<LazyConnectionDataSourceProxy> lazy = lazyProxyIn(dataSource);
-        Optional<DataSource> target = lazy.map(LazyConnectionDataSourceProxy::getTargetDataSource)
-                .filter(found -> !found.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource"));
+        Optional<DataSource> target =
+                lazy.map(LazyConnectionDataSourceProxy::getTargetDataSource).filter(found -> !isPlainPool(found));
         target.ifPresent(found -> lazy.orElseThrow().setTargetDataSource(advised(DataSource.class, found, call -> {
             Object result = call.proceed();
             return result instanceof Connection connection ? watched(connection, beforeStatement) : result;
         })));
         return target.isPresent();
+    }
+
+    static boolean isPlainPool(DataSource dataSource) {
+        return dataSource.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
     }
 
     private static Optional<LazyConnectionDataSourceProxy> lazyProxyIn(DataSource dataSource) {

@@ -93,9 +93,13 @@ public record HibernateSession(SessionImplementor session) {
                 .anyMatch(each -> each.getValue().getLockMode() == org.hibernate.LockMode.READ);
     }
 
+    public boolean isIdleWithEntities() {
+        return hasEntities() && !session.isTransactionInProgress();
+    }
+
     /** Lends the connection of a session that has entities and no transaction. */
     public void useIdleConnection(Consumer<Connection> work) {
-        if (hasEntities() && !session.isTransactionInProgress()) {
+        if (isIdleWithEntities()) {
             session.doWork(work::accept);
         }
     }

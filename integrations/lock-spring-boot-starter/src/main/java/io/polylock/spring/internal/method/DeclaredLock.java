@@ -28,8 +28,11 @@ record DeclaredLock(String name, Optional<LockKey> key, LockSettings settings) {
                 || other.canName(this);
     }
 
-    /** Returns true if a call can get this lock name from the annotation. */
+    /** Returns true if a call can get this lock name from the annotation, as far as its fixed text shows. */
     boolean matches(String lockName) {
+        if (name.isEmpty()) {
+            return key.flatMap(LockKey::fixedStart).filter(lockName::startsWith).isPresent();
+        }
         return key.isPresent() ? lockName.startsWith(name + "/") : lockName.equals(name);
     }
 

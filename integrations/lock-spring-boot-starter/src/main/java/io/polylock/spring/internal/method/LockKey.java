@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,8 @@ import org.springframework.expression.EvaluationException;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.Assign;
+import org.springframework.expression.spel.ast.OpPlus;
+import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
@@ -64,6 +67,18 @@ public final class LockKey {
         addParameters(declaration.annotatedMethod());
         addParameters(method);
         checkVariables(this.expression.getAST(), new HashSet<>(Set.of("root", "this")));
+    }
+
+    /** Returns the literal with which the expression begins, as in {@code 'stock:' + #id}. */
+    Optional<String> fixedStart() {
+        SpelNode first = expression.getAST();
+        while (first instanceof OpPlus) {
+            first = first.getChild(0);
+        }
+        return first instanceof StringLiteral literal
+                ? Optional.ofNullable((String) literal.getLiteralValue().getValue())
+                        .filter(start -> !start.isEmpty())
+                : Optional.empty();
     }
 
     private void addParameters(Method method) {

@@ -26,8 +26,12 @@ public record LockSettings(
         return maxHold.map(unlimited::withMaxHold).orElse(unlimited);
     }
 
-    /** Returns the settings of a lock that two annotations of one call name. They differ only in the mode, and writing covers reading. */
+    /** Returns the settings of a lock that two annotations of one call name. Writing covers reading. */
     LockSettings stronger(LockSettings other) {
+        if (!equalsExceptMode(other)) {
+            throw new IllegalArgumentException(
+                    "two @Locked annotations of the call name the same lock with different attributes; make them equal, except for the mode");
+        }
         return mode == LockMode.WRITE ? this : other;
     }
 

@@ -42,6 +42,15 @@ public final class EntityManagers {
         return open(holders).flatMap(entityManager -> hibernate(entityManager).stream());
     }
 
+    public static boolean haveEntities() {
+        Stream<EntityManagerHolder> holders = TransactionSynchronizationManager.getResourceMap().values().stream()
+                .filter(EntityManagerHolder.class::isInstance)
+                .map(EntityManagerHolder.class::cast);
+        return open(holders)
+                .flatMap(entityManager -> hibernate(entityManager).stream())
+                .anyMatch(HibernateSession::hasEntities);
+    }
+
     /** Returns the session among the resources of a transaction. */
     public static Optional<HibernateSession> sessionAmong(Set<Object> resources) {
         return open(ofThread().filter(resources::contains))
