@@ -27,6 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Engines with a defect in futures, events, threads or their close. */
 final class LifeCycleMutants {
@@ -191,7 +193,7 @@ final class LifeCycleMutants {
                         }),
                 lanes("L10", "runs each loss action twice", "LOS-10", Set.of("callback"), (lane, store) -> task -> {
                     lane.execute(task);
-                    lane.execute(task);
+                    lane.execute(actionOf(task));
                 }),
                 ofEngine(
                         "M69",
@@ -381,5 +383,18 @@ final class LifeCycleMutants {
                 }
             });
         }
+    }
+
+    /** A task of the pool runs its action only once, so the mutant takes that from the record that the task has captured. */
+    private static Runnable actionOf(Runnable task) {
+        return (Runnable) fieldOf(fieldOf(task, Record.class), Runnable.class);
+    }
+
+    private static Object fieldOf(Object owner, Class<?> type) {
+        return Stream.of(owner.getClass().getDeclaredFields())
+                .filter(field -> type.isAssignableFrom(field.getType()))
+                .flatMap(field -> ReflectionSupport.tryToReadFieldValue(field, owner).toOptional().stream())
+                .findFirst()
+                .orElseThrow();
     }
 }

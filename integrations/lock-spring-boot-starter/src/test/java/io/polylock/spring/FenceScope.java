@@ -57,6 +57,7 @@ record FenceScope(RunningShop shop) {
     }
 
     void aReadOnlyTargetOfARoutingDataSourceClaimsNothing() {
+        shop.methods.required(shop::increment);
         shop.methods.required(shop::assertRowIsLocked);
 
         assertThatCode(() -> RunningShop.onOtherThread(() -> {
