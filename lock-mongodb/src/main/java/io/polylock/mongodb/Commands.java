@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.MongoException;
 import com.mongodb.MongoSocketException;
+import com.mongodb.MongoTimeoutException;
 import com.mongodb.ReadConcern;
 import com.mongodb.ReadPreference;
 import com.mongodb.client.MongoCollection;
@@ -45,6 +46,7 @@ final class Commands {
     private final BackendThreads threads;
     private final ShortLimits limits;
     private final StoreClock clock = new StoreClock(this);
+    private volatile Optional<MongoException> lastFailure = Optional.empty();
     private volatile Deadline idleFrom = Deadline.in(IDLE);
 
     Commands(MongoDatabase database, String collection, BackendThreads threads) {
@@ -172,11 +174,29 @@ final class Commands {
     /** The driver also derives the server's limit, {@code maxTimeMS}, from the timeout. */
     private BsonDocument send(BsonDocument command, Deadline deadline) {
         long millis = Math.max(SHORTEST_LIMIT_MILLIS, deadline.remainingMillis());
-        BsonDocument reply = limits.run(
-                Duration.ofMillis(millis), limit -> database.withTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
-                        .runCommand(command, ReadPreference.primary(), BsonDocument.class));
+        BsonDocument reply = limits.run(Duration.ofMillis(millis), limit -> run(command, limit));
         idleFrom = Deadline.in(IDLE);
         return reply;
+    }
+
+    private BsonDocument run(BsonDocument command, Duration limit) {
+        try {
+            BsonDocument reply = database.withTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+                    .runCommand(command, ReadPreference.primary(), BsonDocument.class);
+            lastFailure = Optional.empty();
+            return reply;
+        } catch (MongoTimeoutException e) {
+            lastFailure = Optional.of(e);
+            throw e;
+        }
+    }
+
+    /** The failure of a request that ran out of time in a queue. The last timeout tells why, such as a refused connection. */
+    LockBackendException notSentInTime() {
+        return lastFailure
+                .map(timeout -> Failures.of(timeout, Outcome.NOT_APPLIED, toString()))
+                .orElseGet(() -> new LockBackendException(
+                        Outcome.NOT_APPLIED, this + " did not answer earlier requests in time" + Failures.LAG));
     }
 
     /**

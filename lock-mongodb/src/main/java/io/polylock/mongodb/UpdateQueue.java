@@ -2,7 +2,6 @@
 package io.polylock.mongodb;
 
 import io.polylock.LockBackendException;
-import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
@@ -37,12 +36,7 @@ final class UpdateQueue {
         this.commands = commands;
         this.prepare = prepare;
         this.sender = sender;
-        var pool = new RequestQueue.Pool(
-                threads,
-                CONNECTIONS,
-                commands::toString,
-                () -> new LockBackendException(
-                        Outcome.NOT_APPLIED, commands + " did not answer earlier requests in time" + Failures.LAG));
+        var pool = new RequestQueue.Pool(threads, CONNECTIONS, commands::toString, commands::notSentInTime);
         this.queue = new RequestQueue<>(pool, CONNECTIONS, Update::bytes, this::send);
     }
 

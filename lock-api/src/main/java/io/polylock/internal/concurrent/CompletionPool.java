@@ -50,7 +50,19 @@ public final class CompletionPool implements Executor {
     }
 
     /** The thread that removes a task from the queue runs it. */
-    private record Task(Runnable action, long sinceNanos) {}
+    private record Task(Runnable action, long sinceNanos) {
+
+        /** The generated method needs much memory at its first call, which may come while the heap is full. */
+        @Override
+        public boolean equals(Object other) {
+            return this == other;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(this);
+        }
+    }
 
     private final Job job;
     private final LockClock clock;

@@ -23,6 +23,7 @@ record DueTask(long dueNanos, long sequence, Runnable action) implements Compara
     /** Logs a failure. */
     void run() {
         try {
+            FullHeap.awaitRoom();
             FullHeap.repeat(action);
         } catch (Throwable e) {
             SafeLog.log(Level.WARNING, "a task of the timer failed", e);

@@ -3,6 +3,7 @@ package io.polylock.internal.concurrent;
 
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
@@ -77,7 +78,11 @@ public final class SystemClock implements LockClock {
 
         @Override
         public Executor lane(String name, int threads) {
-            Executor pool = daemonThreadPools.open(name, threads);
+            Executor plain = daemonThreadPools.open(name, threads);
+            Executor pool = task -> plain.execute(() -> {
+                FullHeap.awaitRoom();
+                task.run();
+            });
             return name.startsWith("renewal") ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
         }
 

@@ -258,7 +258,8 @@ public final class ActiveLease {
 
     private void runLossAction(Consumer<? super LossCause> action, LossCause cause) {
         String message = "a loss action of lock '" + slot.lockName() + "' failed";
-        context.callbackPool().execute(() -> BestEffort.isolate(Level.WARNING, message, () -> action.accept(cause)));
+        Runnable step = () -> action.accept(cause);
+        context.callbackPool().execute(() -> BestEffort.isolate(Level.WARNING, message, step));
     }
 
     void end() {

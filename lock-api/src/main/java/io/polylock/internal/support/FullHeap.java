@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
+import java.lang.ref.SoftReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
@@ -12,7 +13,29 @@ public final class FullHeap {
 
     private static final long PAUSE_NANOS = 1_000_000;
 
+    private static final int RESERVE_BYTES = 1_000_000;
+
+    /** The JVM frees it before any allocation fails. */
+    private static volatile SoftReference<byte[]> reserve = new SoftReference<>(new byte[RESERVE_BYTES]);
+
     private FullHeap() {}
+
+    /** Waits until a task has some memory, so that a heap that stays full does not end each task halfway. */
+    public static void awaitRoom() {
+        while (reserve.get() == null) {
+            try {
+                renewReserve();
+            } catch (OutOfMemoryError e) {
+                pauseOrThrow(e);
+            }
+        }
+    }
+
+    private static synchronized void renewReserve() {
+        if (reserve.get() == null) {
+            reserve = new SoftReference<>(new byte[RESERVE_BYTES]);
+        }
+    }
 
     /** Returns a task that starts again until it has had enough memory. Its steps must be harmless if they run twice. */
     public static Runnable repeating(Runnable task) {
@@ -65,5 +88,6 @@ public final class FullHeap {
         // Links what a failure needs, because linking allocates too.
         var unused = pauseAfter(new OutOfMemoryError(""));
         LockSupport.parkNanos(0);
+        renewReserve();
     }
 }

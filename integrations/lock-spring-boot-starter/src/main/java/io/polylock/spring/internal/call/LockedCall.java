@@ -81,7 +81,9 @@ public record LockedCall(
     /** Work without an annotation has no method for the translator. */
     RuntimeException translate(LockTimeoutException timeout) {
         Method ofBean = AopUtils.getMostSpecificMethod(invocation.getMethod(), LockedMethods.targetTypeOf(invocation));
-        return method.locks().isEmpty() ? timeout : translator.translate(timeout, ofBean, invocation.getArguments());
+        return method.locks().isEmpty()
+                ? timeout
+                : Objects.requireNonNullElse(translator.translate(timeout, ofBean, invocation.getArguments()), timeout);
     }
 
     /** Sets the advice that runs directly around the method, inside its transaction. */
