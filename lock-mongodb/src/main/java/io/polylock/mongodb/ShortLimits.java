@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.bson.BsonDocument;
 
 /**
@@ -29,8 +30,8 @@ final class ShortLimits {
         this.threads = threads;
     }
 
-    /** Passes the limit for the driver to the command. */
-    BsonDocument run(Duration limit, Function<Duration, BsonDocument> command) {
+    /** Passes the limit for the driver to the command. The reason ends the message of a timeout. */
+    BsonDocument run(Duration limit, Function<Duration, BsonDocument> command, Supplier<String> reason) {
         if (limit.compareTo(SHORT) >= 0 || withoutCaller.get() >= MOST_WITHOUT_CALLER) {
             return command.apply(limit);
         }
@@ -43,7 +44,7 @@ final class ShortLimits {
         return threads.await(reply, limit).orElseThrow(() -> {
             withoutCaller.incrementAndGet();
             var unused = reply.whenComplete((late, failure) -> withoutCaller.decrementAndGet());
-            return new MongoTimeoutException("no answer within " + limit.toMillis() + " ms");
+            return new MongoTimeoutException("no answer within " + limit.toMillis() + " ms" + reason.get());
         });
     }
 }

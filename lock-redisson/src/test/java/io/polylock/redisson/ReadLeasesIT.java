@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import static io.polylock.servers.testing.Eventually.until;
-import static io.polylock.servers.testing.StoredFormatScenario.assertAnHour;
-import static io.polylock.servers.testing.TestRequests.answered;
 import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
@@ -16,7 +13,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
-import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;
@@ -26,18 +22,14 @@ import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.OwnerToken;
-import io.polylock.spi.Ownership;
 import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,135 +88,6 @@ class ReadLeasesIT {
         }
     }
 
-    @Test
-    void aFullGroupAdmitsOnlyItsMembersAndInspectionCountsThem() {
-        List<LockRequest> members = Stream.generate(this::request).limit(256).toList();
-        assertThat(members.stream()
-                        .map(each -> token(readers.tryAcquireRead(each)))
-                        .distinct())
-                .hasSize(1);
-        assertThat(label()).isEqualTo("readers (256)");
-
-        assertThat(contended(readers.tryAcquireRead(request())).freeIn()).contains(Duration.ofMillis(100));
-        token(readers.tryAcquireRead(members.get(0)));
-        assertThat(readers.releaseRead(members.get(0))).isEqualTo(Ownership.HELD);
-        readers.holdBackReaders(request());
-
-        assertThat(inspection.list(Optional.empty(), 1_000, LIMIT).holders())
-                .filteredOn(holder -> holder.name().equals(name))
-                .extracting(holder -> holder.label().orElseThrow())
-                .containsExactly("readers (255)");
-        assertThat(inspection.revoke(new LockName(name), LIMIT).flatMap(Holder::label))
-                .contains("readers (255)");
-        assertThat(readers.renewRead(members.get(1))).isEqualTo(Ownership.ABSENT);
-    }
-
-    @Test
-    void aMemberThatHasEndedIsNeitherCountedNorRenewed() {
-        Stream.generate(this::request).limit(255).forEach(each -> token(readers.tryAcquireRead(each)));
-        LockRequest ended = request().withTtl(Duration.ofMillis(10));
-        token(readers.tryAcquireRead(ended));
-        until(LIMIT, () -> label().equals("readers (255)"));
-
-        assertThat(readers.renewRead(ended)).isEqualTo(Ownership.OTHER_OWNER);
-        token(readers.tryAcquireRead(request()));
-        assertThat(label()).isEqualTo("readers (256)");
-    }
-
-    @Test
-    void aRepeatedRequestChangesNoOtherMember() {
-        LockRequest repeated = request();
-        LockRequest other = request();
-        long token = token(readers.tryAcquireRead(repeated));
-        assertThat(token(readers.tryAcquireRead(repeated))).isEqualTo(token);
-        token(readers.tryAcquireRead(other));
-        readers.holdBackReaders(request());
-        assertThat(token(readers.tryAcquireRead(repeated))).isEqualTo(token);
-        assertThat(label()).isEqualTo("readers (2)");
-
-        assertThat(readers.releaseRead(repeated)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(repeated)).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.ABSENT);
-
-        LockRequest writer = request();
-        token(backend.tryAcquire(writer));
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(backend.release(writer)).isEqualTo(Ownership.HELD);
-    }
-
-    @Test
-    void aFullServerRenewsHoldsBackAndReleasesButAdmitsNoReader() {
-        LockRequest first = request();
-        LockRequest second = request();
-        token(readers.tryAcquireRead(first));
-        token(readers.tryAcquireRead(second));
-        server.ask("CONFIG", "SET", "maxmemory", "1");
-        try {
-            LockBackendException full = failure(() -> readers.tryAcquireRead(request()));
-            assertThat(full).hasMessageContaining("maxmemory");
-            assertThat(full.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-            assertThat(label()).isEqualTo("readers (2)");
-
-            assertThat(readers.renewRead(first.withTtl(Duration.ofHours(1)))).isEqualTo(Ownership.HELD);
-            assertAnHour(Duration.ofMillis(redis.pttl(name)));
-            readers.holdBackReaders(request());
-            contended(readers.tryAcquireRead(request()));
-            assertThat(readers.releaseRead(first)).isEqualTo(Ownership.HELD);
-            assertThat(readers.releaseRead(second)).isEqualTo(Ownership.HELD);
-            assertThat(redis.exists(name)).isFalse();
-        } finally {
-            server.ask("CONFIG", "SET", "maxmemory", "0");
-        }
-    }
-
-    @Test
-    @Tag("gate")
-    void aReplicaGivesNoAnswerAboutReaders() {
-        LockRequest member = request();
-        try (RedisServer replica = RedisServer.start();
-                LockBackend misled = open(replica.url())) {
-            ReadLeases outdated = misled.feature(ReadLeases.class).orElseThrow();
-            token(answered(() -> outdated.tryAcquireRead(member)));
-            outdated.holdBackReaders(request());
-            replica.ask("REPLICAOF", replica.host(), Integer.toString(replica.port()));
-
-            for (Runnable request : List.<Runnable>of(
-                    () -> outdated.tryAcquireRead(request()),
-                    () -> outdated.renewRead(request()),
-                    () -> outdated.releaseRead(request()))) {
-                assertThat(failure(request)).hasMessageContaining("READONLY");
-            }
-        }
-    }
-
-    @Test
-    void aGroupKeepsItsMembersIfItsCompanionKeyIsLost() {
-        LockRequest member = request();
-        long lost = token(readers.tryAcquireRead(member));
-        redis.del(RedissonKeys.companion(name));
-
-        assertThat(readers.renewRead(member)).isEqualTo(Ownership.HELD);
-        contended(backend.tryAcquire(request()));
-        assertThat(label()).isEqualTo("readers (1)");
-        assertThat(token(readers.tryAcquireRead(request()))).isGreaterThan(lost);
-        assertThat(contended(backend.tryAcquire(request())).freeIn()).isEmpty();
-    }
-
-    @Test
-    void aWriterWithTheLabelOfAGroupIsNoGroup() {
-        LockRequest writer = new LockRequest(
-                new LockName(name), OwnerToken.of("0123456789abcdef0123456789abcdef"), "readers", LIMIT, LIMIT);
-        token(backend.tryAcquire(writer));
-
-        assertThat(contended(backend.tryAcquire(request())).freeIn()).isPresent();
-        readers.holdBackReaders(request());
-        assertThat(label()).isEqualTo("readers");
-        backend.release(writer);
-        readers.holdBackReaders(request());
-        token(readers.tryAcquireRead(request()));
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"hlen", "hkeys", "hget", "pexpireat"})
     void aReadWithoutAPermissionIsRefusedWithTheRemedy(String command) {
@@ -265,13 +128,6 @@ class ReadLeasesIT {
 
     private LockRequest request() {
         return fresh(name).withAnswerWithin(LIMIT);
-    }
-
-    private String label() {
-        return inspection
-                .inspect(new LockName(name), LIMIT)
-                .flatMap(Holder::label)
-                .orElseThrow();
     }
 
     /** A backend whose user has these rules. */

@@ -156,7 +156,10 @@ class SecretsInUrlsIT {
         root.addHandler(log);
         try (LockManager locks = LockManager.open(
                 url,
-                ManagerOptions.DEFAULTS.withAnswerWithin(Duration.ofMillis(100)).withCloseGrace(Duration.ZERO))) {
+                ManagerOptions.DEFAULTS
+                        .withAnswerWithin(Duration.ofMillis(100))
+                        .withConnectWithin(Duration.ZERO)
+                        .withCloseGrace(Duration.ZERO))) {
             if (leadsToClosedPort(url)) {
                 locks.lock("orders/42").tryAcquire();
             }

@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.checks;
+package io.polylock.redisbackends;
 
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.polylock.redis.RedisLockBackendFactory;
-import io.polylock.redis.internal.script.RedisKeys;
-import io.polylock.redisson.RedissonLockBackendFactory;
-import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.TestRequests;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -29,28 +24,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The renewals of a batch share scripts. */
 @ParameterizedClass
-@EnumSource(SharedRenewalsIT.Client.class)
+@EnumSource(RedisBackend.class)
 class SharedRenewalsIT {
 
     private static final RenewResult HELD = new RenewResult.Answered(Ownership.HELD);
 
     private final RedisServer server = RedisServer.start();
-    private final Client client;
-    private final String prefix;
+    private final RedisBackend kind;
     private final LockBackend backend;
 
-    enum Client {
-        JEDIS,
-        REDISSON
-    }
-
-    SharedRenewalsIT(Client client) {
-        this.client = client;
-        this.prefix = client == Client.JEDIS ? "lock:" : "";
-        this.backend = client == Client.JEDIS
-                ? new RedisLockBackendFactory().open(BackendUrl.parse(server.url()))
-                : new RedissonLockBackendFactory()
-                        .open(BackendUrl.parse(server.url().replace("redis:", "redisson:")));
+    SharedRenewalsIT(RedisBackend kind) {
+        this.kind = kind;
+        this.backend = kind.open(server.url());
     }
 
     @AfterEach
@@ -71,15 +56,15 @@ class SharedRenewalsIT {
 
         assertThat(scripts()).isEqualTo(2);
         for (int i = 0; i < leases.size(); i++) {
-            assertThat(hoursLeft(prefix + "n" + i)).isEqualTo(i == 70 ? 5 : 3);
-            assertThat(hoursLeft(companion(prefix + "n" + i))).isEqualTo(i == 70 ? 6 : 4);
+            assertThat(hoursLeft(kind.key("n" + i))).isEqualTo(i == 70 ? 5 : 3);
+            assertThat(hoursLeft(kind.companion("n" + i))).isEqualTo(i == 70 ? 6 : 4);
         }
     }
 
     @Test
     void aProbeIsOneScript() {
         List<LockRequest> locks = List.of(stranger(hold("taken")), stranger(hold("released")));
-        server.ask("DEL", prefix + "released");
+        server.ask("DEL", kind.key("released"));
         BatchRenewal batches = backend.feature(BatchRenewal.class).orElseThrow();
         batches.probeAll(locks);
         server.ask("CONFIG", "RESETSTAT");
@@ -97,8 +82,8 @@ class SharedRenewalsIT {
     @Test
     void aLostLeaseFailsNoOther() {
         List<LockRequest> leases = List.of(hold("a"), hold("list"), hold("absent"), fresh("a"), hold("b"));
-        server.ask("DEL", prefix + "list", prefix + "absent");
-        server.ask("RPUSH", prefix + "list", "x");
+        server.ask("DEL", kind.key("list"), kind.key("absent"));
+        server.ask("RPUSH", kind.key("list"), "x");
 
         assertThat(renewAll(leases))
                 .containsExactly(
@@ -112,7 +97,7 @@ class SharedRenewalsIT {
     @Test
     void aForbiddenKeyFailsNoOtherLease() {
         List<LockRequest> leases = List.of(hold("a1"), hold("forbidden"), hold("a2"));
-        server.ask("ACL", "SETUSER", "default", "resetkeys", "~" + prefix + "a*", "~polylock*");
+        server.ask("ACL", "SETUSER", "default", "resetkeys", "~" + kind.key("a*"), "~polylock*");
 
         List<RenewResult> results = renewAll(leases);
 
@@ -135,10 +120,6 @@ class SharedRenewalsIT {
 
     private List<RenewResult> renewAll(List<LockRequest> leases) {
         return backend.feature(BatchRenewal.class).orElseThrow().renewAll(leases);
-    }
-
-    private String companion(String key) {
-        return client == Client.JEDIS ? RedisKeys.companion(key) : RedissonKeys.companion(key);
     }
 
     private long hoursLeft(String key) {

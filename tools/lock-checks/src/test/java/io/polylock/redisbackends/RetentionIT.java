@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.redis;
+package io.polylock.redisbackends;
 
 import static io.polylock.servers.testing.TestRequests.fresh;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.servers.RedisFaults;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.JedisClients;
-import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
@@ -24,17 +23,27 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.Jedis;
 
 /** A retention of one minute, on a server whose clock the tests move. */
+@ParameterizedClass
+@EnumSource(RedisBackend.class)
 class RetentionIT {
 
     private final RedisServer server = RedisFaults.serverWith(RedisServerOptions.DEFAULTS);
     private final Jedis redis = JedisClients.single(server);
-    private final LockBackend backend = open("&retention=60000");
+    private final LockBackend backend;
+    private final RedisBackend kind;
     private final LockRequest request = fresh("job", Duration.ofMinutes(5)).withAnswerWithin(Duration.ofSeconds(20));
+
+    RetentionIT(RedisBackend kind) {
+        this.kind = kind;
+        this.backend = kind.open(server.url() + "?retention=60000");
+    }
 
     @AfterEach
     void close() {
@@ -62,7 +71,7 @@ class RetentionIT {
     @Test
     void theKeyOutlastsTheLastReaderByTheRetention() {
         ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
-        FaultInjector faults = RedisFaults.on(server, new RedisLockBackendTckIT.Simple());
+        FaultInjector faults = RedisFaults.on(server, kind);
         LockRequest other = fresh("job", Duration.ofMinutes(2)).withAnswerWithin(request.answerWithin());
         long token = token(readers.tryAcquireRead(request));
         for (int i = 0; i < 5; i++) {
@@ -84,7 +93,7 @@ class RetentionIT {
 
     @Test
     void theRetentionOfTheLastHolderApplies() {
-        try (LockBackend other = ((RedisLockBackend) open("")).withRetention(Duration.ofDays(30))) {
+        try (LockBackend other = kind.openWithRetention(server.url(), Duration.ofDays(30))) {
             long first = cycle(backend);
             long second = cycle(other);
             assertThat(Duration.ofSeconds(secondsLeft()).toDays()).isEqualTo(30);
@@ -97,7 +106,7 @@ class RetentionIT {
     @ParameterizedTest
     @CsvSource({"0, 3600, 1", "61, 59, 1", "61, 3600, -1"})
     void tokensDecreaseOnlyIfTheKeyHasExpiredAndTheClockStepsBackFurther(int idleSeconds, int stepSeconds, int order) {
-        FaultInjector faults = RedisFaults.on(server, new RedisLockBackendTckIT.Simple());
+        FaultInjector faults = RedisFaults.on(server, kind);
         long first = cycle(backend);
         faults.jumpClock(Duration.ofSeconds(idleSeconds));
         assertThat(secondsLeft() > 0).isEqualTo(idleSeconds < 60);
@@ -109,6 +118,7 @@ class RetentionIT {
 
     @Test
     void aNodeKeepsATokenThatIsAheadOfItsClockByMoreThanTheRetention() {
+        assumeTrue(kind == RedisBackend.JEDIS, "only this backend confirms tokens");
         QuorumMember node = backend.feature(QuorumMember.class).orElseThrow();
         Vote.Joined joined = (Vote.Joined) node.join(request, Optional.empty());
         long inHalfAnHour = joined.token() + 1_800_000_000L;
@@ -127,11 +137,7 @@ class RetentionIT {
         return token;
     }
 
-    private LockBackend open(String option) {
-        return LockBackend.open(BackendUrl.parse(server.url() + "?connectTimeout=10000" + option));
-    }
-
     private long secondsLeft() {
-        return redis.ttl(RedisKeys.companion("lock:job"));
+        return redis.ttl(kind.companion("job"));
     }
 }
