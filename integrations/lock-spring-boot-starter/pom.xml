@@ -664,6 +664,11 @@
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <dependency>
+                  <groupId>org.apache.tomcat.embed</groupId>
+                  <artifactId>tomcat-embed-websocket</artifactId>
+                  <version>10.1.33</version>
+                </dependency>
+                <dependency>
                   <groupId>redis.clients</groupId>
                   <artifactId>jedis</artifactId>
                   <version>5.0.2</version>

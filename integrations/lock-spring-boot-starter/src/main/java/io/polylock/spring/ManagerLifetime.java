@@ -4,6 +4,7 @@ package io.polylock.spring;
 import io.micrometer.observation.ObservationRegistry;
 import io.polylock.LockListener;
 import io.polylock.LockManager;
+import io.polylock.spring.internal.advice.LockedInterceptor;
 import io.polylock.spring.internal.call.StaleData;
 import io.polylock.spring.internal.call.Transactions;
 import io.polylock.spring.internal.method.LockedMethods;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -68,6 +70,11 @@ final class ManagerLifetime implements SmartInitializingSingleton, ApplicationLi
         Collections.reverse(callers);
         names(LockManager.class)
                 .forEach(manager -> callers.forEach(caller -> beans.registerDependentBean(manager, caller)));
+        if (!methods.all().isEmpty()
+                && beans.getBean("polylockAdvisor", Advisor.class).getAdvice()
+                        instanceof LockedInterceptor interceptor) {
+            beans.getBeanProvider(LockManager.class).ifUnique(manager -> interceptor.beforeShutdown());
+        }
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.polylock.servers.testing.TestRequests;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -66,6 +67,10 @@ class RedisCredentialsTest {
     }
 
     @Test
+    @DisabledIfSystemProperty(
+            named = "spring-boot.version",
+            matches = "3\\.2.*",
+            disabledReason = "Spring Data has no such provider before 3.4")
     void usesTheProviderOfJedis(CapturedOutput output) {
         try (RedisServer redis = RedisServer.start()) {
             @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 3.5

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,6 +90,10 @@ class UnchangedApplicationTest {
     }
 
     @Test
+    @DisabledIfSystemProperty(
+            named = "spring-boot.version",
+            matches = "3\\.2.*",
+            disabledReason = "Spring has no fallback beans before 6.2")
     void aSingleBeanOfSpringsTypesCanStillBeInjected() {
         TransactionExecutionListener listener = new TransactionExecutionListener() {};
         Advisor advisor = new DefaultPointcutAdvisor();

@@ -49,7 +49,8 @@ final class MySqlNode {
                 .longValue();
         Node.Clock clock = Node.Clock.between(asked, micros, client.nanoTime());
         values.putAll(show(connection, STATUS));
-        long start = micros / 1_000_000 - Long.parseLong(values.getOrDefault("uptime", "0"));
+        // The uptime is negative, and shown without a sign, if the clock has gone back behind the start.
+        long start = micros / 1_000_000 - Long.parseUnsignedLong(values.getOrDefault("uptime", "0"));
         String server = Stream.of("hostname", "port", "server_id", "server_uuid", "server_uid")
                 .map(name -> values.getOrDefault(name, ""))
                 .collect(Collectors.joining(" "));

@@ -19,6 +19,7 @@ import io.polylock.spring.internal.reactive.EventLoopCall;
 import io.polylock.spring.internal.reactive.ReactiveCall;
 import io.polylock.spring.internal.store.LockManagerOpener;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,12 @@ public final class LockedInterceptor implements MethodInterceptor {
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
         LockedMethod method = methods.of(invocation);
         return run(invocation, method, method.locksFor(invocation));
+    }
+
+    /** Finds the beans of a call now, because Spring 6.1 forgets a bean before it destroys those that depend on it. */
+    public void beforeShutdown() {
+        Stream.<SingletonSupplier<?>>of(manager, transactions, observationRegistry, caches, staleData, translator)
+                .forEach(SingletonSupplier::obtain);
     }
 
     /** Proceeds with an invocation under these locks. */

@@ -38,7 +38,7 @@ class RedisStoreTest {
             port=1                                        | redis://localhost:1/0
             host=::1,password=p@ss,database=3             | redis://:p%40ss@[::1]:6379/3
             username=u,password=p w,ssl.enabled=true      | rediss://u:p%20w@localhost:6379/0
-            url=rediss://u:p@db:1/2                       | rediss://u:p@db:1/2
+            url=rediss://u:p@db:1/2,database=2            | rediss://u:p@db:1/2
             cluster.nodes=a:1;b:2,password=p              | redis+cluster://:p@a:1,b:2
             sentinel.nodes=a:1;b:2,sentinel.master=m      | redis+sentinel://a:1,b:2/m/0
             sentinel.nodes=a:1,sentinel.master=m,sentinel.username=u,sentinel.password=p | redis+sentinel://a:1/m/0?sentinelPassword=p&sentinelUser=u
