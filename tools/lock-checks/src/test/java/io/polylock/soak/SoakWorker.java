@@ -12,6 +12,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,8 +43,11 @@ final class SoakWorker {
         Thread reader = new Thread(() -> read(in, recorder, end), "soak-input");
         reader.setDaemon(true);
         reader.start();
-        ManagerOptions options =
-                ManagerOptions.DEFAULTS.withLabel("soak worker " + number).withAnswerWithin(SoakClient.TTL);
+        // The soak checks every deadline, also in a process that starts while the store is away.
+        ManagerOptions options = ManagerOptions.DEFAULTS
+                .withConnectWithin(Duration.ZERO)
+                .withLabel("soak worker " + number)
+                .withAnswerWithin(SoakClient.TTL);
         try (LockManager manager = LockManager.open(url, options)) {
             List<Thread> clients = new ArrayList<>();
             List<Role> roles = roles(manager, names);
