@@ -23,15 +23,15 @@ require_jdk_25() {
     [ -x "${JAVA_25_HOME:=${installed[0]}}/bin/javac" ] || fail "needs a JDK 25; install one, and set JAVA_25_HOME to its directory"
 }
 
-# Takes a variable, a directory and a package of conda-forge.
-# Unless the variable names an installation of the user, installs the package into the directory once, and sets the variable.
+# Takes a variable, a directory and packages of conda-forge.
+# Unless the variable names an installation of the user, installs them into the directory once, and sets the variable.
 require_server() {
     [ -z "${!1:-}" ] || return 0
     if [ ! -f "$2/.complete" ]; then
         command -v micromamba >/dev/null ||
             fail "needs micromamba on the PATH to install $3; or install that server and set $1 to the directory above its bin"
         rm -rf "$2"
-        micromamba create -q -y -p "$2" -c conda-forge "$3"
+        micromamba create -q -y -p "$2" -c conda-forge "${@:3}"
         touch "$2/.complete"
     fi
     export "$1=$2"
@@ -65,7 +65,9 @@ require_lowest_stores() {
     unset POLYLOCK_{MONGODB,MYSQL,POSTGRES,REDIS}_HOME
     require_server POLYLOCK_MONGODB_HOME "$cache/mongodb-5.0" mongodb=5.0
     require_server POLYLOCK_MYSQL_HOME "$cache/mysql-8.0" mysql-server=8.0
-    require_server POLYLOCK_POSTGRES_HOME "$cache/postgresql-12" postgresql=12
+    local readable=$cache
+    [ "$(id -u)" != 0 ] || readable=/var/cache/polylock # PostgreSQL then runs as nobody, who cannot read the home of root
+    require_server POLYLOCK_POSTGRES_HOME "$readable/postgresql-12" postgresql=12 tzdata
     require_server POLYLOCK_REDIS_HOME "$cache/redis-6.2" redis-server=6.2
     export POLYLOCK_REDIS_BINARY=$POLYLOCK_REDIS_HOME/bin/redis-server
 }

@@ -21,6 +21,7 @@ final class Failures {
     private static final int UNAUTHORIZED = 13;
     private static final int AUTHENTICATION_FAILED = 18;
     private static final int ILLEGAL_OPERATION = 20;
+    private static final int SHARD_KEY_NOT_FOUND = 61;
     private static final int DOCUMENT_VALIDATION_FAILURE = 121;
     private static final int COMMAND_NOT_SUPPORTED_ON_VIEW = 166;
     private static final int MECHANISM_UNAVAILABLE = 334;
@@ -56,7 +57,9 @@ final class Failures {
                     "the login for " + place + " failed; check the user, the password and authSource, which is the"
                             + " database of the user and often admin");
         }
-        if (code == ILLEGAL_OPERATION && String.valueOf(failure.getMessage()).contains("shard key")) {
+        if (code == SHARD_KEY_NOT_FOUND
+                || (code == ILLEGAL_OPERATION
+                        && String.valueOf(failure.getMessage()).contains("shard key"))) {
             return refused(place + " has a shard key that a grant changes; shard it by _id or not at all");
         }
         return switch (code) {

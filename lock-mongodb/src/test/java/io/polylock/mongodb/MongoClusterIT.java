@@ -123,7 +123,7 @@ class MongoClusterIT {
         try (LockBackend backend = MongoLockBackend.of(rightRouter.getDatabase("byOwner"))) {
             LockBackendException refusal = failure(() -> backend.tryAcquire(request("a")));
 
-            assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
+            assertThat(refusal.outcome()).as(refusal.getMessage()).isEqualTo(Outcome.REFUSED);
             assertThat(refusal).hasMessageEndingWith("shard it by _id or not at all");
         }
     }
@@ -131,6 +131,7 @@ class MongoClusterIT {
     /** All ranges are on one shard, so the check of the collection passes. */
     @Test
     void aShardKeyThatAGrantChangesIsRefused() {
+        rightRouter.getDatabase("admin").runCommand(BsonDocument.parse("{enableSharding: 'byRange'}"));
         rightRouter
                 .getDatabase("admin")
                 .runCommand(BsonDocument.parse("{shardCollection: 'byRange.polylock', key: {owner: 1}}"));
@@ -142,7 +143,7 @@ class MongoClusterIT {
                 backend.tryAcquire(request("a"));
             });
 
-            assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
+            assertThat(refusal.outcome()).as(refusal.getMessage()).isEqualTo(Outcome.REFUSED);
             assertThat(refusal).hasMessageEndingWith("shard it by _id or not at all");
         }
     }

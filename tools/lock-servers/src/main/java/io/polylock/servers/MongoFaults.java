@@ -142,7 +142,7 @@ public final class MongoFaults extends DatabaseFaults {
 
     @Override
     public List<Intervention> refusals() {
-        return List.of(
+        List<Intervention> all = List.of(
                 states().state(
                                 "blocked writes",
                                 "{setUserWriteBlockMode: 1, global: true}",
@@ -154,6 +154,8 @@ public final class MongoFaults extends DatabaseFaults {
                 }),
                 failingWrites("a user without the right to write", 13),
                 failingWrites("a full disk", 14_031));
+        // MongoDB can block writes from 6.0 on.
+        return server.admin("{listCommands: 1}").contains("setUserWriteBlockMode") ? all : all.subList(1, all.size());
     }
 
     /** Restarts the server after a jump of its clock, because its timers keep their times on the wall clock. */
