@@ -46,7 +46,6 @@ class ReadLeasesIT {
     private static RedisClient redis;
     private static LockBackend backend;
     private static ReadLeases readers;
-    private static Inspection inspection;
 
     private final String name = UUID.randomUUID().toString();
 
@@ -56,7 +55,6 @@ class ReadLeasesIT {
         redis = JedisClients.pooled(server);
         backend = open(server.url());
         readers = backend.feature(ReadLeases.class).orElseThrow();
-        inspection = backend.feature(Inspection.class).orElseThrow();
         granted(backend, fresh("connected"));
     }
 

@@ -19,8 +19,6 @@ import java.util.function.BiFunction;
 
 /**
  * Sends the asynchronous requests of a backend, and lets the caller wait for their answers later. Thread-safe.
- *
- * @param handover sends a hand-over, which neither feature has
  */
 @SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 public final class AsyncSplitPhase implements SplitPhase {
@@ -29,6 +27,7 @@ public final class AsyncSplitPhase implements SplitPhase {
     private final AsyncQuorumMember member;
     private final BiFunction<OwnerToken, LockRequest, CompletionStage<Acquisition>> handover;
 
+    /** @param handover sends a hand-over, which neither feature has */
     public AsyncSplitPhase(
             AsyncRequests requests,
             AsyncQuorumMember member,

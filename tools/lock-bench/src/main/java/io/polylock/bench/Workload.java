@@ -112,7 +112,7 @@ enum Workload {
 
     /** Returns true if the callers use all CPU time, so that the JIT compiler needs many rounds. */
     boolean isBusy() {
-        return compareTo(BUSY_CALL_ASYNC) <= 0;
+        return this == TRANSFER || compareTo(BUSY_CALL_ASYNC) <= 0;
     }
 
     /** Returns true if a round that does not count comes first. The four loads of {@link ManagerTurns} share one. */

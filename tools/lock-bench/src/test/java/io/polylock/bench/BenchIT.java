@@ -72,6 +72,20 @@ class BenchIT {
     }
 
     @Test
+    void theTransferRunsOnADatabase() throws IOException {
+        StringWriter progress = new StringWriter();
+        BenchmarkRun run =
+                new BenchmarkRun(Plan.QUICK, List.of(Workload.TRANSFER), Optional.empty(), new PrintWriter(progress));
+
+        Results results = run.run(List.of(Candidate.POLYLOCK_POSTGRES));
+
+        assertThat(results.candidates(Workload.TRANSFER)).contains(Candidate.POLYLOCK_POSTGRES);
+        assertThat(results.failed(Workload.TRANSFER, Candidate.POLYLOCK_POSTGRES))
+                .as(progress.toString())
+                .isFalse();
+    }
+
+    @Test
     void everyWorkloadRunsAlthoughAnotherCandidateFails() throws IOException {
         StringWriter progress = new StringWriter();
         try (RunningStore redis = RedisStore.start()) {
@@ -87,6 +101,7 @@ class BenchIT {
                     .hasSize(1);
             assertThat(Workload.values())
                     .as(progress.toString())
+                    .filteredOn(workload -> workload != Workload.TRANSFER)
                     .allMatch(workload -> results.candidates(workload).contains(Candidate.POLYLOCK_REDIS))
                     .noneMatch(workload -> results.failed(workload, Candidate.POLYLOCK_REDIS));
         }
