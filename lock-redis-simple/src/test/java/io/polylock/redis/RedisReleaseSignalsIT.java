@@ -589,6 +589,8 @@ class RedisReleaseSignalsIT {
 
     @Test
     void closingEndsTheThreadAndTheConnection() {
+        // The reader of the previous test ends a moment after the close of its backend.
+        until(Duration.ofSeconds(5), () -> threads().isEmpty());
         acquired(holder, TTL);
         assertThat(threads()).as("threads before the first waiting call").isEmpty();
         watch(first, NAME, a);
