@@ -61,7 +61,7 @@ public record ManagerOptions(
     /**
      * Creates options with the default time for the first connection, and the default limit of waiting calls.
      *
-     * @param label tells operators who holds a lock
+     * @param label identifies the process that holds a lock
      * @param answerWithin the time limit of one request
      * @param closeGrace the time that a closing manager waits for the release of leases
      * @param clock the source of time and threads

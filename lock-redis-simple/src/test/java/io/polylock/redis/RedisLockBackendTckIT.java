@@ -84,7 +84,7 @@ class RedisLockBackendTckIT extends LockBackendTck {
 
         @Override
         public String counter(String token) {
-            return token + " 01234567 somebody";
+            return token + " 01234567 worker-1";
         }
     }
 }

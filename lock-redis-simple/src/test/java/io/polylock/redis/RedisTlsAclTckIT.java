@@ -119,7 +119,7 @@ class RedisTlsAclTckIT extends LockBackendTck {
 
         @Override
         public String counter(String token) {
-            return token + " 01234567 somebody";
+            return token + " 01234567 worker-1";
         }
     }
 }

@@ -54,6 +54,6 @@ record RedissonFixture() implements RedisBackendUnderTest {
 
     @Override
     public String counter(String token) {
-        return token + " 01234567 somebody";
+        return token + " 01234567 worker-1";
     }
 }

@@ -44,7 +44,7 @@ record RedisNodeFixture() implements RedisBackendUnderTest {
 
     @Override
     public String counter(String token) {
-        return token + " 01234567 somebody";
+        return token + " 01234567 worker-1";
     }
 
     private record ExhaustedPool(RedisClient client, LockBackend backend, List<Connection> inUse)

@@ -59,7 +59,7 @@ enum RedisBackend implements RedisBackendUnderTest {
 
     @Override
     public String counter(String token) {
-        return token + " 01234567 somebody";
+        return token + " 01234567 worker-1";
     }
 
     @Override
