@@ -74,10 +74,11 @@ public final class Fence {
     }
 
     /**
-     * Logs a warning if the database would keep the rows of a vanished machine for hours. Returns at once. The first claim does this too.
+     * Logs a warning if the database would keep the rows of a vanished machine for hours, or lets this user write although it is
+     * {@linkplain #isReadOnly read-only}. Returns at once. The first claim does this too.
      */
     public void checkTimeouts() {
-        maintenance.checkTimeout();
+        maintenance.checkSettings();
     }
 
     /**

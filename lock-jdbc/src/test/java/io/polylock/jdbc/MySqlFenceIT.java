@@ -3,9 +3,15 @@ package io.polylock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.servers.LogCapture;
 import io.polylock.servers.MySqlServer;
 import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
@@ -32,6 +38,45 @@ class MySqlFenceIT {
             Claim claim = db.fence.claim(db.begin().getConnection(), FenceFixture.PATIENCE, List.of(db.lease("a")));
             other.setCatalog("tenant");
             assertThat(claim.covers(other)).isFalse();
+        }
+    }
+
+    @Test
+    void warnsOfAUserWhoCanWriteDespiteReadOnly() throws Exception {
+        SERVER.execute("SET GLOBAL read_only = ON");
+        try (Connection admin = SERVER.connectAsAdmin();
+                Connection user = DriverManager.getConnection(SERVER.url())) {
+            assertThat(warningsAtTheStart(admin)).singleElement().asString().contains("can write despite read_only");
+            assertThat(warningsAtTheStart(user)).isEmpty();
+        } finally {
+            SERVER.execute("SET GLOBAL read_only = OFF");
+        }
+    }
+
+    @Test
+    void warnsUnlessTheServerEndsIdleSessions() throws Exception {
+        try (Connection admin = SERVER.connectAsAdmin();
+                Statement statement = admin.createStatement()) {
+            assertThat(warningsAtTheStart(admin)).singleElement().asString().contains("stay locked for hours");
+
+            statement.execute("SET SESSION wait_timeout = 600");
+            assertThat(warningsAtTheStart(admin)).isEmpty();
+        }
+    }
+
+    private static List<String> warningsAtTheStart(Connection connection) throws InterruptedException {
+        CountDownLatch checked = new CountDownLatch(1);
+        Fence fence = new Fence(task -> {
+            task.run(connection);
+            checked.countDown();
+        });
+        try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING)) {
+            fence.withTable("checked_fence").checkTimeouts();
+            assertThat(checked.await(FenceFixture.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
+            return log.messages().stream()
+                    .filter(message -> message.contains("checked_fence"))
+                    .toList();
         }
     }
 }

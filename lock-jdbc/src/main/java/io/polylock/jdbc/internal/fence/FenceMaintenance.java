@@ -30,7 +30,7 @@ public final class FenceMaintenance {
     private final Connections connections;
     private final BackendThreads threads;
     private final FenceName name;
-    private final AtomicBoolean hasCheckedTimeout = new AtomicBoolean();
+    private final AtomicBoolean hasCheckedSettings = new AtomicBoolean();
     private final ExpiringFlag isPausing = new ExpiringFlag();
 
     /** Lends a connection of the application to a task. */
@@ -85,18 +85,26 @@ public final class FenceMaintenance {
         }
     }
 
-    /** Warns in the background if the transaction of a vanished client would keep its rows for hours. */
-    public void checkTimeout() {
+    /** Warns in the background if the transaction of a vanished client would keep its rows for hours, or if writes may go unclaimed. */
+    public void checkSettings() {
         threads.tryCleanUp(
                 "check",
                 () -> BestEffort.run(
-                        "the timeouts of the database were not read",
-                        () -> connections.use(connection -> withAutoCommit(connection, this::checkTimeout))));
+                        "the settings of the database were not read",
+                        () -> connections.use(connection -> withAutoCommit(connection, this::checkSettings))));
     }
 
-    private void checkTimeout(Connection connection) throws SQLException {
+    private void checkSettings(Connection connection) throws SQLException {
         FenceTable table = FenceTable.of(connection, name);
-        if (!hasCheckedTimeout.getAndSet(true) && !table.isReadOnly(timed(connection))) {
+        if (hasCheckedSettings.getAndSet(true)) {
+            return;
+        }
+        if (table.overridesReadOnly(timed(connection))) {
+            SafeLog.log(
+                    Level.WARNING,
+                    "the user of the database can write despite read_only, but @Locked claims nothing in " + name
+                            + " on a read-only server; turn read_only off on a primary, or use a user without administrative privileges");
+        } else if (!table.isReadOnly(timed(connection))) {
             table.missingTimeout(timed(connection))
                     .ifPresent(
                             setting -> SafeLog.log(
@@ -135,7 +143,7 @@ public final class FenceMaintenance {
 
     /** Returns the name after which the next batch begins. */
     private Optional<String> deleteBatch(Connection connection, String after) throws SQLException {
-        checkTimeout(connection);
+        checkSettings(connection);
         FenceTable table = FenceTable.of(connection, name);
         List<String> idle = List.of();
         try {

@@ -97,6 +97,11 @@ public interface FenceTable {
     /** Returns true if the server, the session or the user can only read. */
     boolean isReadOnly(FenceConnection connection) throws SQLException;
 
+    /** Returns true if the server is read-only, but a privilege lets this user write. */
+    default boolean overridesReadOnly(FenceConnection connection) throws SQLException {
+        return false;
+    }
+
     /** Returns the setting that would end the transaction of a vanished client within an hour, if none does. */
     Optional<String> missingTimeout(FenceConnection connection) throws SQLException;
 

@@ -36,6 +36,12 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
     private static final Pattern GRANT_TO_READ =
             Pattern.compile("GRANT ((USAGE|SELECT|SHOW VIEW|PROCESS)(, )?)+ ON .*");
 
+    private static final Pattern GRANT_TO_OVERRIDE =
+            Pattern.compile("GRANT .*\\b(ALL PRIVILEGES|SUPER|CONNECTION_ADMIN|READ_ONLY ADMIN)\\b.* ON \\*\\.\\* .*");
+
+    private static final String READ_ONLY_SETTINGS =
+            "SHOW VARIABLES WHERE Variable_name IN ('read_only', 'super_read_only', 'innodb_read_only') AND Value = 'ON'";
+
     private static final String TIMEOUTS =
             "SHOW VARIABLES WHERE Variable_name IN ('wait_timeout', 'idle_transaction_timeout', 'idle_write_transaction_timeout')";
 
@@ -157,14 +163,25 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
 
     @Override
     public boolean isReadOnly(FenceConnection connection) throws SQLException {
-        List<String> grants = PlainSql.queryIfOffered(connection.jdbc(), "SHOW GRANTS", row -> row.getString(1));
+        List<String> grants = grants(connection);
         return connection.jdbc().isReadOnly()
                 || (!grants.isEmpty() && grants.stream().allMatch(GRANT_TO_READ.asMatchPredicate()))
-                || PlainSql.queryIfOffered(
-                                connection.jdbc(),
-                                "SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only')",
-                                row -> row.getString(2))
-                        .contains("ON");
+                || !readOnlySettings(connection).isEmpty();
+    }
+
+    @Override
+    public boolean overridesReadOnly(FenceConnection connection) throws SQLException {
+        return !connection.jdbc().isReadOnly()
+                && readOnlySettings(connection).equals(List.of("read_only"))
+                && grants(connection).stream().anyMatch(GRANT_TO_OVERRIDE.asMatchPredicate());
+    }
+
+    private static List<String> grants(FenceConnection connection) throws SQLException {
+        return PlainSql.queryIfOffered(connection.jdbc(), "SHOW GRANTS", row -> row.getString(1));
+    }
+
+    private static List<String> readOnlySettings(FenceConnection connection) throws SQLException {
+        return PlainSql.queryIfOffered(connection.jdbc(), READ_ONLY_SETTINGS, row -> row.getString(1));
     }
 
     @Override
