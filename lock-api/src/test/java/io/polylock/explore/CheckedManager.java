@@ -14,6 +14,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -44,6 +45,7 @@ final class CheckedManager {
     private final Schedule schedule;
     private final String name;
     private final long managerState;
+    private final Duration longestTry;
     private final Engine engine;
     private final SimulatedNetwork simulatedNetwork;
     private boolean closing;
@@ -63,37 +65,48 @@ final class CheckedManager {
         this.schedule = schedule;
         this.name = name;
         this.managerState = managerState;
+        this.longestTry = Collections.max(List.of(TWO_TIMEOUTS, config.connectWithin));
         this.simulatedNetwork = simulatedNetwork;
         LockClock clock = config.clock.apply(new ScheduleClock(schedule, name, managerState));
         ManagerOptions options = ManagerOptions.DEFAULTS
                 .withLabel(name)
                 .withAnswerWithin(ANSWER_WITHIN)
+                .withConnectWithin(config.connectWithin)
                 .withCloseGrace(CLOSE_GRACE)
                 .withClock(clock);
         this.engine = new Engine(config.backend.apply(simulatedNetwork), options, config.engineSettings);
     }
 
     /** The parts of a manager. {@link ExplorerTest} replaces the clock or the backend by a faulty one. */
-    record Config(UnaryOperator<LockClock> clock, UnaryOperator<LockBackend> backend, EngineSettings engineSettings) {
+    record Config(
+            UnaryOperator<LockClock> clock,
+            UnaryOperator<LockBackend> backend,
+            EngineSettings engineSettings,
+            Duration connectWithin) {
 
-        static final Config DEFAULT =
-                new Config(clock -> clock, backend -> backend, CheckedManager.settings(1_024, Optional.empty()));
+        static final Config DEFAULT = new Config(
+                clock -> clock, backend -> backend, CheckedManager.settings(1_024, Optional.empty()), Duration.ZERO);
+
+        /** By default a manager counts as connected, so that every call must keep its usual bound. */
+        Config withFirstConnection(Duration longest) {
+            return new Config(clock, backend, engineSettings, longest);
+        }
 
         Config withClock(UnaryOperator<LockClock> wrapper) {
-            return new Config(wrapper, backend, engineSettings);
+            return new Config(wrapper, backend, engineSettings, connectWithin);
         }
 
         Config withBackend(UnaryOperator<LockBackend> wrapper) {
-            return new Config(clock, wrapper, engineSettings);
+            return new Config(clock, wrapper, engineSettings, connectWithin);
         }
 
         /** Sets the pause between two requests. A long pause leaves fewer schedules to explore. */
         Config withPauses(Duration each) {
-            return new Config(clock, backend, CheckedManager.settings(1_024, Optional.of(each)));
+            return new Config(clock, backend, CheckedManager.settings(1_024, Optional.of(each)), connectWithin);
         }
 
         Config withUndoCapacity(int capacity) {
-            return new Config(clock, backend, CheckedManager.settings(capacity, Optional.empty()));
+            return new Config(clock, backend, CheckedManager.settings(capacity, Optional.empty()), connectWithin);
         }
 
         /** Subscribes on the thread of the waiter. That leaves out the schedules in which a subscription overlaps its requests. */
@@ -161,8 +174,7 @@ final class CheckedManager {
     }
 
     Optional<CheckedLease> tryAcquire(LockOptions options) {
-        return callAcquire(
-                "tryAcquire", () -> TWO_TIMEOUTS, () -> engine.calls().tryAcquire(LOCK_NAME, options));
+        return callAcquire("tryAcquire", () -> longestTry, () -> engine.calls().tryAcquire(LOCK_NAME, options));
     }
 
     Optional<CheckedLease> acquire(LockOptions options, Duration wait) {

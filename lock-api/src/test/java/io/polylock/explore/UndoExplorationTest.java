@@ -36,6 +36,15 @@ class UndoExplorationTest {
     }
 
     @Test
+    @Tag("search")
+    void theRepetitionsOfAFirstCallAreUndoneAndEndInTime() {
+        assertNoViolation("first connection, 2 faults", ALL_ORDERS.withFaults(2), run -> {
+            CheckedManager manager = run.manager("m", Config.DEFAULT.withFirstConnection(Duration.ofMillis(4_300)));
+            run.thread("caller", () -> manager.tryAcquire(NOT_RENEWED).ifPresent(CheckedLease::close));
+        });
+    }
+
+    @Test
     void anUndoDoesNotFreeTheLockOfASuccessor() {
         assertNoViolation("unknown acquire, successor", ALL_ORDERS.withFaults(1), UndoExplorationTest::successor);
     }
