@@ -3,6 +3,7 @@ package io.polylock.jdbc;
 
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.granted;
+import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -20,6 +21,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.stream.Stream;
@@ -86,6 +88,10 @@ public final class HostListScenarios {
                 test("former primary, own pool", servers, on -> on.avoidsAFormerPrimary(Pool.OWN)),
                 test("former primary, application's pool", servers, on -> on.avoidsAFormerPrimary(Pool.APPLICATION)),
                 test("a pool whose driver stays on the replica", servers, HostListScenarios::leavesAPoolOnTheReplica),
+                test(
+                        "first calls on a pool that starts on the replica",
+                        servers,
+                        HostListScenarios::servesTheFirstCalls),
                 test("idle manager on a former primary", servers, HostListScenarios::distrustsARestartedWriter),
                 test("promotion by a restart", servers, HostListScenarios::followsASwitchoverToARestartedHost),
                 test("replica made writable by mistake", servers, HostListScenarios::staysWithAWriterThatWorks),
@@ -183,6 +189,20 @@ public final class HostListScenarios {
             assertGrantsNothing(client);
             first.promote();
             assertGrantsOn(first, client);
+        }
+    }
+
+    private void servesTheFirstCalls() {
+        first.demote();
+        try (Pool.Client client = Pool.withFullPool(url, 4)) {
+            Stream.generate(() -> CompletableFuture.supplyAsync(
+                            () -> token(client.backend().tryAcquire(Outages.unused(Outages.PATIENCE))),
+                            task -> new Thread(task).start()))
+                    .limit(3)
+                    .toList()
+                    .forEach(CompletableFuture::join);
+
+            assertThat(isGrantedOn(second, client)).isTrue();
         }
     }
 

@@ -35,7 +35,7 @@ public enum Pool {
         return client;
     }
 
-    private static Client withFullPool(String url, int size) {
+    static Client withFullPool(String url, int size) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(url);
         config.setMaximumPoolSize(size);

@@ -35,6 +35,8 @@ public final class LentHosts {
 
     private record Suspect(Server server, Deadline trustedFrom) {}
 
+    private volatile boolean hasSeenPrimary;
+
     /** The hosts that need no question until these times. */
     private final Map<String, Deadline> trusted = new ConcurrentHashMap<>();
 
@@ -60,6 +62,10 @@ public final class LentHosts {
     public boolean accepts(String host, SqlSupplier<Node> server) throws SQLException {
         Deadline nextCheck = trusted.get(host);
         return (nextCheck != null && !nextCheck.hasPassed()) || decide(new Server(host, server.get()));
+    }
+
+    public boolean hasSeenPrimary() {
+        return hasSeenPrimary;
     }
 
     /** Lets the next connection ask its server. */
@@ -94,6 +100,7 @@ public final class LentHosts {
             leave(current, lent);
         }
         writer = Optional.of(lent);
+        hasSeenPrimary = true;
         trusted.put(lent.host, Deadline.in(CHECK_INTERVAL));
         return true;
     }

@@ -130,11 +130,8 @@ final class ConnectionTemplate {
      * @param closesConnection tells by the result whether the connection must not be used again
      */
     <T> T runOnWorker(PendingOperation<T> pending, Predicate<T> closesConnection) {
-        if (onSparePool.isPresent()) {
-            return onSparePool.get().runOnWorker(pending, closesConnection);
-        }
         Optional<Deadline> search = Optional.empty();
-        while (true) {
+        while (onSparePool.isEmpty()) {
             BorrowedConnection borrowed = borrow(pending.deadline());
             try {
                 Optional<T> result = use(borrowed, pending);
@@ -149,6 +146,11 @@ final class ConnectionTemplate {
                 if (pool.isOwn() || !borrowed.isOutdated() || e.outcome() != Outcome.NOT_APPLIED) {
                     throw e;
                 }
+                pending.requeue();
+                if (movesToSparePool(pending.deadline())) {
+                    borrowed.keepOutdated();
+                    break;
+                }
                 search = search.or(() -> primarySearch.start(pending.deadline()));
                 if (search.isEmpty()) {
                     borrowed.keepOutdated();
@@ -157,18 +159,29 @@ final class ConnectionTemplate {
                 boolean sawNewConnection = pending.discards().add(Discards.Reason.READ_ONLY) > pool.concurrency();
                 if (sawNewConnection || search.get().hasPassed()) {
                     if (sawNewConnection || primarySearch.isRepeated()) {
-                        sparePool.tryOpen(
-                                this::isOnPrimary,
-                                spare -> onSparePool = Optional.of(new ConnectionTemplate(spare, dialects)));
+                        trySparePool();
                     }
                     throw e;
                 }
-                pending.requeue();
             } finally {
                 pending.end();
                 borrowed.giveBack();
             }
         }
+        return onSparePool.orElseThrow().runOnWorker(pending, closesConnection);
+    }
+
+    /** A pool that starts on a replica is no outage, so its first requests wait for the spare pool instead of failing. */
+    private boolean movesToSparePool(Deadline deadline) {
+        if (!lentHosts.hasSeenPrimary() && !sparePool.hasTried()) {
+            trySparePool();
+        }
+        return sparePool.awaitFirstAttempt(deadline) && onSparePool.isPresent();
+    }
+
+    private void trySparePool() {
+        sparePool.tryOpen(
+                this::isOnPrimary, spare -> onSparePool = Optional.of(new ConnectionTemplate(spare, dialects)));
     }
 
     private boolean isOnPrimary(Connection connection) throws SQLException {

@@ -72,7 +72,9 @@ public final class PendingOperation<T> {
 
     /** To be called by the worker if the server has rejected the statement, before it tries another connection. */
     synchronized void requeue() {
-        state = State.QUEUED;
+        if (state == State.RUNNING) {
+            state = State.QUEUED;
+        }
     }
 
     /** To be called by the worker when it no longer uses the connection. */

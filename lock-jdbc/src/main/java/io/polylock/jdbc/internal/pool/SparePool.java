@@ -4,10 +4,13 @@ package io.polylock.jdbc.internal.pool;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.SqlFunction;
+import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -19,6 +22,7 @@ public final class SparePool {
 
     private final ConnectionSource original;
     private final AtomicBoolean isTrying = new AtomicBoolean();
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
 
     @GuardedBy("this")
     private Optional<ConnectionSource> spare = Optional.empty();
@@ -34,6 +38,21 @@ public final class SparePool {
     public void tryOpen(SqlFunction<Connection, Boolean> isOnPrimary, Consumer<ConnectionSource> user) {
         if (!isTrying.getAndSet(true) && !original.threads().tryExecute("spare", () -> open(isOnPrimary, user))) {
             isTrying.set(false);
+        }
+    }
+
+    public boolean hasTried() {
+        return firstAttempt.getCount() == 0;
+    }
+
+    /** Returns false if the first attempt has not begun, or has not ended by the deadline. */
+    public boolean awaitFirstAttempt(Deadline deadline) {
+        try {
+            return (hasTried() || isTrying.get())
+                    && firstAttempt.await(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 
@@ -55,6 +74,8 @@ public final class SparePool {
         } catch (SQLException | RuntimeException e) {
             // Without the exception, whose message may quote the URL.
             SafeLog.log(Level.DEBUG, "no primary was found among the hosts of the data source");
+        } finally {
+            firstAttempt.countDown();
         }
         closeSpare();
         isTrying.set(false);
