@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.jdbc.ClaimRefusedException;
 import io.polylock.servers.testing.Eventually;
@@ -16,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.orm.ObjectOptimisticLockingFailureException;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -81,6 +83,24 @@ record FencedOpenInView(RunningShop shop) {
             TransactionSynchronizationManager.unbindResource(entities);
         }
         assertThat(shop.count()).isEqualTo(100);
+    }
+
+    /** The other writer has no lock, so only the version can refuse what the method has decided from the old row. */
+    void aVersionFromUnderTheLockStillRefusesAnOutdatedWrite() {
+        EntityManagerFactory entities = shop.context.getBean(EntityManagerFactory.class);
+        try (EntityManager ofRequest = entities.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+            assertThatThrownBy(() -> shop.methods.plain(() -> {
+                        Object tally = ofRequest.find(FencedShop.VersionedTally.class, 1L);
+                        shop.outside.execute("UPDATE tally SET n = 7");
+                        shop.transaction("first", () -> ofRequest.remove(tally));
+                    }))
+                    .isInstanceOf(ObjectOptimisticLockingFailureException.class);
+        } finally {
+            TransactionSynchronizationManager.unbindResource(entities);
+        }
+
+        assertThat(shop.count()).isEqualTo(7);
     }
 
     /** MySQL refuses the call. PostgreSQL has no snapshot by default. */

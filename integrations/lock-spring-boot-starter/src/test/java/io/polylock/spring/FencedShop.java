@@ -6,6 +6,8 @@ import io.polylock.LockMode;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import jakarta.persistence.Table;
+import jakarta.persistence.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -40,6 +42,17 @@ class FencedShop {
         @Id
         long id;
 
+        long n;
+    }
+
+    /** The same row, with its count as the version. */
+    @Entity
+    @Table(name = "tally")
+    static class VersionedTally {
+        @Id
+        long id;
+
+        @Version
         long n;
     }
 
@@ -126,7 +139,7 @@ class FencedShop {
         var factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(pool);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(Tally.class.getName()));
+        factory.setManagedTypes(PersistenceManagedTypes.of(Tally.class.getName(), VersionedTally.class.getName()));
         return factory;
     }
 

@@ -70,6 +70,7 @@ class FencedTransactionsIT {
         try (RunningShop shop = new RunningShop(url, "jpa=true")) {
             new FencedOpenInView(shop).theEntitiesOfOpenInViewShowACommitForWhichTheClaimHasWaited();
             new FencedOpenInView(shop).entitiesFromUnderTheLockAreNotCompared();
+            new FencedOpenInView(shop).aVersionFromUnderTheLockStillRefusesAnOutdatedWrite();
             new FenceRefusals(shop).aKnownSnapshotIsRefusedBeforeTheMethod();
         }
         try (RunningShop shop = new RunningShop(url, "auto-commit=false", "jpa=true")) {

@@ -267,8 +267,8 @@ public final class HeldLocks {
             LogFactory.getLog(Locked.class)
                     .warn(
                             "The lock '" + lost.lockName()
-                                    + "' was lost, and its call returns normally, because its transaction was committed under the fence."
-                                    + " Work outside that transaction was not protected: move it there, or set fenced = false to get LeaseLostException");
+                                    + "' was lost, which causes no LeaseLostException, because a transaction of its call was committed under the fence."
+                                    + " Work outside that transaction was not protected: move it there, or set fenced = false to get the exception");
         }
     }
 

@@ -7,6 +7,7 @@ import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockWait;
 import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.hibernate.HibernateSession;
+import io.polylock.spring.internal.hibernate.RefreshTime;
 import io.polylock.spring.internal.support.ThreadContext;
 import io.polylock.spring.internal.transaction.EntityManagers;
 import io.polylock.spring.internal.transaction.OpenTransaction;
@@ -130,7 +131,7 @@ final class FencedCall {
                 .forEach(session -> {
                     session.useIdleConnection(
                             idle -> database.excludeEarlierHolders(idle, wait.remaining(), leasesOfThread()));
-                    session.refresh(call);
+                    session.refresh(call, RefreshTime.BEFORE_FIRST_CLAIM);
                 });
     }
 

@@ -40,6 +40,7 @@ final class EntityRefresh {
 
     private final SessionImplementor session;
     private final LockedCall call;
+    private final RefreshTime time;
     private final IdentityHashMap<Object, LoadedEntity> entities = new IdentityHashMap<>();
     private final IdentityHashMap<Object, Object> copiesOfOutdated = new IdentityHashMap<>();
     private final IdentityHashMap<Object, LoadedEntity> deleted = new IdentityHashMap<>();
@@ -47,9 +48,10 @@ final class EntityRefresh {
     private final Set<String> doubts = new LinkedHashSet<>();
     private final boolean hasWritten;
 
-    EntityRefresh(SessionImplementor session, LockedCall call) {
+    EntityRefresh(SessionImplementor session, LockedCall call, RefreshTime time) {
         this.session = session;
         this.call = call;
+        this.time = time;
         for (Map.Entry<Object, EntityEntry> entity :
                 session.getPersistenceContextInternal().reentrantSafeEntityEntries()) {
             if (entity.getValue().isExistsInDatabase() && Hibernate.isInitialized(entity.getKey())) {
@@ -76,9 +78,9 @@ final class EntityRefresh {
             return;
         }
         if (entities.size() > MANY_ENTITIES) {
-            WARNINGS.warn(
-                    "Each call of the @Locked method " + call.method() + " compares more than " + MANY_ENTITIES
-                            + " entities from before its lock with their rows: set spring.jpa.open-in-view=false, or clear the entity manager");
+            WARNINGS.warn("Each call of the @Locked method " + call.method() + " compares more than " + MANY_ENTITIES
+                    + " entities " + time.origin
+                    + " with their rows: set spring.jpa.open-in-view=false, or clear the entity manager");
         }
         StoredEntities.read(session, stored -> {
             entities.values().stream()
@@ -87,12 +89,21 @@ final class EntityRefresh {
             collections().stream()
                     .collect(Collectors.groupingBy(LoadedCollection::persister))
                     .forEach((persister, group) -> compareCollections(stored, persister, group));
-            doubts.forEach(cause -> call.reportStaleData(cause, HibernateSession.REMEDY));
+            doubts.forEach(this::report);
             outdatedCollections.forEach(LoadedCollection::reload);
             copiesOfOutdated.forEach((instance, copy) -> update(Objects.requireNonNull(entities.get(instance)), copy));
             reloadSetsWithChangedHashes();
             detachDeleted();
         });
+    }
+
+    /** Turning the fence on must not let {@code polylock.stale-data=fail} refuse a method that is running. */
+    private void report(String doubt) {
+        if (time == RefreshTime.BEFORE_METHOD) {
+            call.reportStaleData(doubt, time.remedy);
+        } else {
+            call.warnOfMissingFence(doubt, time.remedy);
+        }
     }
 
     private void compareEntities(StoredEntities stored, EntityPersister persister, List<LoadedEntity> group) {
@@ -104,7 +115,11 @@ final class EntityRefresh {
         }
         for (LoadedEntity entity : group) {
             Object copy = copies.get().get(entity.entry().getEntityKey());
-            if (copy != null) {
+            if (time == RefreshTime.BEFORE_FIRST_CLAIM && persister.isVersioned()) {
+                if (copy == null || !entity.differences(copy).isEmpty()) {
+                    doubt(entity, "differs from its row, and only its @Version protects it");
+                }
+            } else if (copy != null) {
                 compare(entity, copy);
             } else if (EntityHistory.isNativeResult(entity.entry())) {
                 doubt(entity, "is the result of a native query and has no row");
@@ -140,7 +155,7 @@ final class EntityRefresh {
                             entity.entry(),
                             "The update would overwrite a row: " + describe(entity)
                                     + " is outdated, or a native query has computed one of its columns: "
-                                    + HibernateSession.REMEDY);
+                                    + time.remedy);
                 }
             }
         } else if (!newVersion && onlyReadOnlyColumns && (hasWritten || entity.hasPendingChange())) {
@@ -270,7 +285,7 @@ final class EntityRefresh {
 
     private void requireUnchanged(LoadedEntity entity) {
         if (entity.hasPendingChange()) {
-            throw outdated(entity, "the caller has changed it");
+            throw outdated(entity, "it has an unsaved change");
         }
     }
 
@@ -279,15 +294,15 @@ final class EntityRefresh {
     }
 
     private void doubt(LoadedCollection collection, String reason) {
-        doubts.add("the collection " + collection.persister().getRole() + " from before its lock " + reason);
+        doubts.add("the collection " + collection.persister().getRole() + " " + time.origin + " " + reason);
     }
 
     private RuntimeException outdated(LoadedEntity entity, String obstacle) {
-        return new OptimisticLockingFailureException(call.method() + " did not run, because " + describe(entity)
-                + " is outdated, and " + obstacle + ": " + HibernateSession.REMEDY);
+        return new OptimisticLockingFailureException(call.method() + " " + time.outcome + ", because "
+                + describe(entity) + " is outdated, and " + obstacle + ": " + time.remedy);
     }
 
-    private static String describe(LoadedEntity entity) {
-        return "a " + entity.entry().getEntityName() + " from before its lock";
+    private String describe(LoadedEntity entity) {
+        return "a " + entity.entry().getEntityName() + " " + time.origin;
     }
 }

@@ -104,8 +104,8 @@ public record HibernateSession(SessionImplementor session) {
         }
     }
 
-    public void refresh(LockedCall call) {
-        new EntityRefresh(session, call).runOutsideTransaction();
+    public void refresh(LockedCall call, RefreshTime time) {
+        new EntityRefresh(session, call, time).runOutsideTransaction();
     }
 
     /** A class of its own, because the JVM also verifies the outer one in applications without the API of JTA. */

@@ -3,6 +3,7 @@ package io.polylock.spring.internal.transaction;
 
 import io.polylock.spring.internal.call.LockedCall;
 import io.polylock.spring.internal.hibernate.HibernateSession;
+import io.polylock.spring.internal.hibernate.RefreshTime;
 import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.util.List;
@@ -27,7 +28,7 @@ public final class EntityManagers {
         for (EntityManager entityManager : open(ofThread()).toList()) {
             hibernate(entityManager)
                     .ifPresentOrElse(
-                            session -> session.refresh(call),
+                            session -> session.refresh(call, RefreshTime.BEFORE_METHOD),
                             () -> call.reportStaleData(
                                     "the starter can refresh entities only with Hibernate", HibernateSession.REMEDY));
         }
