@@ -97,7 +97,7 @@ public final class TimeoutReason {
             return new LockBackendException(
                     failure.get().outcome(),
                     "lock '" + name + "': the wait ended after " + waited
-                            + " without an answer: the store hangs, or the wait was shorter than a round trip; wait longer, "
+                            + " without an answer: the store is down or hangs, or the wait was shorter than a round trip; wait longer, "
                             + "or use tryAcquire(), whose request has the full time limit ("
                             + failure.get().getMessage() + ")",
                     failure.get());
