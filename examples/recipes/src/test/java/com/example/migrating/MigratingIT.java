@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.migrating;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
+
 import com.baomidou.lock.LockInfo;
 import com.baomidou.lock.LockTemplate;
 import com.baomidou.lock.executor.RedisTemplateLockExecutor;
@@ -168,18 +170,20 @@ class MigratingIT {
                             new ClassPathResource("org/springframework/integration/jdbc/schema-postgresql.sql"))
                     .execute(pool);
             JdbcLockRegistry registry = registryOn(pool);
+            ThreadLocks threadLocks = ThreadLocks.of(locks);
             Deployment.Instance both = (id, work) -> {
                 // snippet: both-locks
-                Lock old = registry.obtain("stock:" + id);
-                old.lockInterruptibly(); // always the old lock first
-                try {
-                    locks.lock("stock:" + id).run(WAIT, lease -> work.run()); // only this line stays in the end
-                } finally {
-                    old.unlock();
-                }
+                LockRegistry<Lock> next = key -> threadLocks.lock(key.toString());
+                String name = "stock:" + id;
+                registry.executeLocked(
+                        name,
+                        () -> { // always the old lock first
+                            next.executeLocked(name, () -> work.run()); // only this call stays in the end
+                        });
                 // end
             };
 
+            both.change(1, () -> assertThatCode(() -> both.change(1, () -> {})).doesNotThrowAnyException());
             Deployment.assertSharesTheLock("JdbcLockRegistry, first step", instanceOn(registryOn(pool)), both);
             Deployment.assertSharesTheLock("JdbcLockRegistry, second step", both, (id, work) -> last.lock("stock:" + id)
                     .run(WAIT, lease -> work.run()));
