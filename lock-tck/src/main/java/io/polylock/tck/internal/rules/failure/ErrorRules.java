@@ -75,13 +75,18 @@ public abstract class ErrorRules extends WaitingRuleGroup {
                 lock -> lock.acquireAsync(Duration.ZERO).thenApply(Optional::of),
                 lock -> lock.acquireAsync(time().scaled(WAIT)).thenApply(Optional::of));
         List<Call> calls = new ArrayList<>();
+        LockBackend shared = environment().backend();
         for (State state : states) {
-            LockBackend client = environment().backend();
             for (int method = 0; method < methods.size(); method++) {
                 String name = environment().newLockName();
                 if (state.result.equals("contended")) {
-                    acquire(environment().backend(), name, TestTime.LONG_TTL);
+                    acquire(shared, name, TestTime.LONG_TTL);
                 }
+                // Calls that reach the store share no client, because the timeout of one may break the connection of
+                // another.
+                LockBackend client = state.fault.equals(FaultyBackend.Fault.NONE)
+                        ? environment().backend()
+                        : shared;
                 FaultyBackend backend = environment().faultyBackend(client);
                 backend.onAcquire = state.fault;
                 CompletableFuture<String> result = methods.get(method)
