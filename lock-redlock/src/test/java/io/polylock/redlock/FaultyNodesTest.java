@@ -349,6 +349,19 @@ class FaultyNodesTest {
     }
 
     @Test
+    void aReleaseFreesAMajorityOfTheNodesThatCount() {
+        RedlockBackend backend = fiveNodesOfWhichTwoLostTheirData();
+        LockRequest held = acquire(backend, "released");
+        stores.get(4).setNetwork(Network.REFUSES);
+        assertThatThrownBy(() -> backend.tryAcquire(request("other"))).isInstanceOf(LockBackendException.class);
+        stores.get(4).setNetwork(Network.UP);
+
+        assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
+
+        LockRequest unused = acquire(backend, "released");
+    }
+
+    @Test
     void aMissingConfirmationIsNoContentionIfTwoNodesDoNotCount() {
         interceptors.put(4, (operation, bound) -> {
             if (operation.equals("confirm")) {

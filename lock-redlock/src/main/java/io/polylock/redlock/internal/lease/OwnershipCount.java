@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /**
  * The answers to the renewal or release of one lease. The lease is held if a majority still held it, and lost if so many nodes did not
@@ -28,10 +29,11 @@ record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
             Quorum quorum,
             Duration within,
             Duration patience,
+            Predicate<OwnershipCount> isEnough,
             BiFunction<QuorumNode, Duration, CompletableFuture<Ownership>> send) {
         Question<Ownership> question = new Question<>(
                 send,
-                answers -> new OwnershipCount(quorum, answers).isDecided(),
+                answers -> isEnough.test(new OwnershipCount(quorum, answers)),
                 answers -> new OwnershipCount(quorum, answers).isLost()
                         ? Optional.of(quorum.rules().nodeDeadline())
                         : quorum.afterAskingAll(answers, patience));
@@ -39,8 +41,17 @@ record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
     }
 
     /** Mixed answers can show that the lease is lost, but not yet whether another owner holds the lock. */
-    private boolean isDecided() {
+    boolean isDecided() {
         return Arrays.stream(Ownership.values()).anyMatch(each -> answers.count(each) >= quorum.majority());
+    }
+
+    /** The next owner needs a majority of the nodes that count, so the answers of the others do not complete a release. */
+    boolean isReleased() {
+        return isDecided()
+                && answers.received().keySet().stream()
+                                .filter(node -> !node.health().isQuarantined())
+                                .count()
+                        >= quorum.majority();
     }
 
     boolean isHeld() {

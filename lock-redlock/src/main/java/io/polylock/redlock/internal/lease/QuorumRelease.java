@@ -25,7 +25,7 @@ public final class QuorumRelease {
         quorum.requireOpen();
         renewal.stopRegaining(request.owner());
         Duration patience = quorum.rules().nodeDeadline();
-        return OwnershipCount.ask(quorum, request.answerWithin(), patience, this::send)
+        return OwnershipCount.ask(quorum, request.answerWithin(), patience, OwnershipCount::isReleased, this::send)
                 .thenApply(count -> {
                     // A release that fails is not repeated, because its caller decides about that.
                     Ownership result = count.result(request.name());

@@ -177,7 +177,11 @@ public final class QuorumRenewal {
     private CompletableFuture<OwnershipCount> count(
             LockRequest request, BiFunction<QuorumNode, Duration, CompletableFuture<Ownership>> send) {
         return OwnershipCount.ask(
-                quorum, request.answerWithin(), request.answerWithin(), (node, left) -> send.apply(node, left)
+                quorum,
+                request.answerWithin(),
+                request.answerWithin(),
+                OwnershipCount::isDecided,
+                (node, left) -> send.apply(node, left)
                         .thenApply(answer ->
                                 answer == Ownership.HELD && notCounting.containsKey(new Place(request.owner(), node))
                                         ? Ownership.ABSENT

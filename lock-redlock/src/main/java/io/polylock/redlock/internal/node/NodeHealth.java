@@ -4,6 +4,7 @@ package io.polylock.redlock.internal.node;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,6 +26,7 @@ public final class NodeHealth {
     private final AtomicReference<String> youngIncarnation = new AtomicReference<>("");
     private final AtomicInteger lags = new AtomicInteger();
 
+    private volatile boolean isQuarantined;
     private volatile long answeredAtNanos;
     private volatile String lastFailure = "";
 
@@ -81,10 +83,16 @@ public final class NodeHealth {
 
     /** Reports each incarnation once that is too young to count. */
     void memorySeen(String incarnation, Duration age) {
-        shared.rules()
-                .quarantineLeft(age)
+        Optional<Duration> quarantine = shared.rules().quarantineLeft(age);
+        isQuarantined = quarantine.isPresent();
+        quarantine
                 .filter(left -> !incarnation.equals(youngIncarnation.getAndSet(incarnation)))
                 .ifPresent(left -> shared.events().quarantined(node.name(), left));
+    }
+
+    /** Whether the data of the node was too young to count when it last told its age. */
+    public boolean isQuarantined() {
+        return isQuarantined;
     }
 
     public boolean isSlow() {
