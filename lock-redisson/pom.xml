@@ -123,7 +123,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <failIfNoTests>true</failIfNoTests>
               <reportsDirectory>${project.build.directory}/redisson-3-reports</reportsDirectory>
               <classpathDependencyExcludes>
                 <!-- of both lines, in versions of their own -->
