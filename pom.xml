@@ -714,11 +714,43 @@
       </properties>
     </profile>
     <profile>
-      <!-- only the tests of lock-redisson and the starter, which have the rest of this profile -->
+      <!-- only the tests of lock-redisson, lock-checks and the starter, which have the rest of this profile -->
       <id>older-libraries</id>
       <properties>
         <skipTests>true</skipTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <reportsDirectory>${project.build.directory}/redisson-3-reports</reportsDirectory>
+              <classpathDependencyExcludes>
+                <!-- of both lines, in versions of their own -->
+                <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.reactivex.rxjava3:*</classpathDependencyExclude>
+                <classpathDependencyExclude>net.bytebuddy:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.redisson:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.slf4j:slf4j-api</classpathDependencyExclude>
+                <classpathDependencyExclude>org.yaml:*</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.redisson</groupId>
+                  <artifactId>redisson</artifactId>
+                  <version>3.52.0</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+              <excludes>
+                <!-- name mappers are in another package there -->
+                <exclude>**/RedissonNameMapperIT.java</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>postgres-16</id>

@@ -117,38 +117,6 @@
       <properties>
         <skipTests>false</skipTests>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <reportsDirectory>${project.build.directory}/redisson-3-reports</reportsDirectory>
-              <classpathDependencyExcludes>
-                <!-- of both lines, in versions of their own -->
-                <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
-                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
-                <classpathDependencyExclude>io.reactivex.rxjava3:*</classpathDependencyExclude>
-                <classpathDependencyExclude>net.bytebuddy:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.redisson:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.slf4j:slf4j-api</classpathDependencyExclude>
-                <classpathDependencyExclude>org.yaml:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>org.redisson</groupId>
-                  <artifactId>redisson</artifactId>
-                  <version>3.52.0</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-              <excludes>
-                <!-- name mappers are in another package there -->
-                <exclude>**/RedissonNameMapperIT.java</exclude>
-              </excludes>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>
