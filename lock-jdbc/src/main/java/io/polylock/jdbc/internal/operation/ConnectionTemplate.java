@@ -70,6 +70,7 @@ final class ConnectionTemplate {
 
     private final LentHosts lentHosts = new LentHosts();
     private final SparePool sparePool;
+    private volatile boolean hasStartedOnReplica;
     private volatile Optional<ConnectionTemplate> onSparePool = Optional.empty();
 
     ConnectionTemplate(ConnectionSource source, DialectSource dialects) {
@@ -174,9 +175,13 @@ final class ConnectionTemplate {
     /** A pool that starts on a replica is no outage, so its first requests wait for the spare pool instead of failing. */
     private boolean movesToSparePool(Deadline deadline) {
         if (!lentHosts.hasSeenPrimary() && !sparePool.hasTried()) {
+            hasStartedOnReplica = true;
             trySparePool();
         }
-        return sparePool.awaitFirstAttempt(deadline) && onSparePool.isPresent();
+        if (hasStartedOnReplica) {
+            sparePool.awaitFirstAttempt(deadline.minus(Duration.ofNanos(deadline.remainingNanos() / 8)));
+        }
+        return onSparePool.isPresent();
     }
 
     private void trySparePool() {

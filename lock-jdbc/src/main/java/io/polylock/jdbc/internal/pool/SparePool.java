@@ -45,14 +45,11 @@ public final class SparePool {
         return firstAttempt.getCount() == 0;
     }
 
-    /** Returns false if the first attempt has not begun, or has not ended by the deadline. */
-    public boolean awaitFirstAttempt(Deadline deadline) {
+    public void awaitFirstAttempt(Deadline deadline) {
         try {
-            return (hasTried() || isTrying.get())
-                    && firstAttempt.await(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+            boolean unused = firstAttempt.await(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return false;
         }
     }
 

@@ -117,7 +117,7 @@ final class EntityRefresh {
             Object copy = copies.get().get(entity.entry().getEntityKey());
             if (time == RefreshTime.BEFORE_FIRST_CLAIM && persister.isVersioned()) {
                 if (copy == null || !entity.differences(copy).isEmpty()) {
-                    doubt(entity, "differs from its row, and only its @Version protects it");
+                    doubt(entity, "differs from its row, and its @Version protects only the writes to this entity");
                 }
             } else if (copy != null) {
                 compare(entity, copy);

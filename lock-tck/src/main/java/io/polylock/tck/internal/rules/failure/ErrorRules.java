@@ -82,8 +82,7 @@ public abstract class ErrorRules extends WaitingRuleGroup {
                 if (state.result.equals("contended")) {
                     acquire(shared, name, TestTime.LONG_TTL);
                 }
-                // Calls that reach the store share no client, because the timeout of one may break the connection of
-                // another.
+                // On a shared client, the timeout of one call may break the connection of another.
                 LockBackend client = state.fault.equals(FaultyBackend.Fault.NONE)
                         ? environment().backend()
                         : shared;
