@@ -6,7 +6,7 @@ import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 
-/** The statements that a writer has left without an answer since it was chosen. Thread-safe. */
+/** The statements that a primary has left without an answer since it was chosen. Thread-safe. */
 final class Doubts {
 
     private static final Duration STALL = Duration.ofSeconds(3);
@@ -31,7 +31,7 @@ final class Doubts {
         this.chosenNanos = clock.nanoTime();
     }
 
-    /** Ignores a statement that was sent to a former writer. */
+    /** Ignores a statement that was sent to a former primary. */
     synchronized void add(long sentNanos) {
         if (sentNanos - chosenNanos > 0) {
             if (!isStalled.isSet()) {

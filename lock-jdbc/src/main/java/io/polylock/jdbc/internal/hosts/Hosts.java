@@ -31,8 +31,8 @@ public record Hosts(Map<String, SqlSupplier<Connection>> connectors, Node.Reader
 
     private static final Duration SURVEY_TIME = Duration.ofSeconds(5);
 
-    /** The time for the other hosts after a writer has answered. A silent host must leave time for the request. */
-    private static final Duration AFTER_WRITER = Duration.ofSeconds(1);
+    /** The time for the other hosts after a primary has answered. A silent host must leave time for the request. */
+    private static final Duration AFTER_PRIMARY = Duration.ofSeconds(1);
 
     /** A new connection, and the server that it has reached. */
     record Contact(Connection connection, Node node) {}
@@ -85,7 +85,7 @@ public record Hosts(Map<String, SqlSupplier<Connection>> connectors, Node.Reader
                     all.nodes.putAll(answer.nodes);
                     all.failures.putAll(answer.failures);
                 }
-                end = hosts.stream().anyMatch(host -> all.has(host, Role.WRITER)) ? end.within(AFTER_WRITER) : end;
+                end = hosts.stream().anyMatch(host -> all.has(host, Role.PRIMARY)) ? end.within(AFTER_PRIMARY) : end;
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();

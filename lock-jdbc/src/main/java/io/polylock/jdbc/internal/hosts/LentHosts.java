@@ -45,9 +45,9 @@ public final class LentHosts {
     private final Map<String, Node> others = new HashMap<>();
 
     @GuardedBy("this")
-    private Optional<Server> writer = Optional.empty();
+    private Optional<Server> primary = Optional.empty();
 
-    /** The former primary that the data source has lent since the last connection to the writer. */
+    /** The former primary that the data source has lent since the last connection to the primary. */
     @GuardedBy("this")
     private Optional<Suspect> suspect = Optional.empty();
 
@@ -57,7 +57,7 @@ public final class LentHosts {
     /**
      * Returns false for a connection to a former primary. One to a read-only server passes, because its statement fails by itself.
      *
-     * @throws SQLException if the connection is broken, or if there are two writers
+     * @throws SQLException if the connection is broken, or if there are two writable hosts
      */
     public boolean accepts(String host, SqlSupplier<Node> server) throws SQLException {
         Deadline nextCheck = trusted.get(host);
@@ -74,12 +74,12 @@ public final class LentHosts {
     }
 
     private synchronized boolean decide(Server lent) throws SQLException {
-        Server current = writer.orElse(lent);
+        Server current = primary.orElse(lent);
         boolean isCurrent = lent.host.equals(current.host);
-        if (lent.node.role() != Role.WRITER) {
+        if (lent.node.role() != Role.PRIMARY) {
             others.put(lent.host, lent.node);
             rival = rival.filter(known -> !isCurrent && !known.server.host.equals(lent.host));
-            writer = Optional.of(isCurrent ? lent : current);
+            primary = Optional.of(isCurrent ? lent : current);
             return true;
         }
         boolean hasLocks = isCurrent || lent.node.sharesDataWith(current.node);
@@ -88,7 +88,7 @@ public final class LentHosts {
                     .filter(other -> hasStayedWritable(other, lent))
                     .ifPresent(this::addRival);
             suspect = Optional.empty();
-        } else if (current.node.role() == Role.WRITER
+        } else if (current.node.role() == Role.PRIMARY
                 && isFormerPrimary(lent, current)
                 && !isTrustedAgain(lent, current)) {
             distrust();
@@ -99,7 +99,7 @@ public final class LentHosts {
         if (!hasLocks) {
             leave(current, lent);
         }
-        writer = Optional.of(lent);
+        primary = Optional.of(lent);
         hasSeenPrimary = true;
         trusted.put(lent.host, Deadline.in(CHECK_INTERVAL));
         return true;
@@ -110,7 +110,7 @@ public final class LentHosts {
             return lent.node.timeline() < current.node.timeline();
         }
         Node last = others.get(lent.host);
-        return last != null && (last.role() == Role.WRITER || !last.hasSameStartAs(lent.node));
+        return last != null && (last.role() == Role.PRIMARY || !last.hasSameStartAs(lent.node));
     }
 
     private synchronized boolean isTrustedAgain(Server lent, Server current) {
@@ -122,7 +122,7 @@ public final class LentHosts {
     private synchronized boolean hasStayedWritable(Server other, Server current) {
         Node last = others.get(other.host);
         return last != null
-                && last.role() == Role.WRITER
+                && last.role() == Role.PRIMARY
                 && last.hasSameStartAs(other.node)
                 && other.node.timeline() == current.node.timeline();
     }
@@ -134,13 +134,13 @@ public final class LentHosts {
     private synchronized void requireNoRival(Server current) throws SQLException {
         rival = rival.filter(known -> !known.trustedFrom.hasPassed());
         if (rival.isPresent()) {
-            throw SingleWriter.twoWriters(current.host, rival.get().server.host);
+            throw SinglePrimary.twoWritableHosts(current.host, rival.get().server.host);
         }
     }
 
     private synchronized void leave(Server former, Server next) {
         String move = "the locks follow the data source from the host " + former.host + " to " + next.host;
-        if (former.node.role() == Role.WRITER && isFormerPrimary(next, former)) {
+        if (former.node.role() == Role.PRIMARY && isFormerPrimary(next, former)) {
             SafeLog.log(
                     Level.WARNING,
                     move

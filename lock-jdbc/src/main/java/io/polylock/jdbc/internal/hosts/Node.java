@@ -29,7 +29,7 @@ public record Node(
 
     public enum Role {
         /** Can commit. */
-        WRITER,
+        PRIMARY,
         /** Rejects writes, or lets them wait: a replica, or a node that its cluster has not synchronised. */
         FOLLOWER,
         /** Would commit without its cluster, or never finish a commit. */

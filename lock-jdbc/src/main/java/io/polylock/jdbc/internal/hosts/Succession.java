@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A writer, and the hosts that may succeed it. Being writable is not enough, because a former primary that has restarted is writable
- * and lacks the newer locks. A successor is a peer, which shares its data with the writer, or was promoted: it has a later timeline, or was
- * seen as a follower and has not restarted since, or is writable while the writer is read-only. Thread-safe.
+ * A primary, and the hosts that may succeed it. Being writable is not enough, because a former primary that has restarted is writable
+ * and lacks the newer locks. A successor is a peer, which shares its data with the primary, or was promoted: it has a later timeline, or was
+ * seen as a follower and has not restarted since, or is writable while the primary is read-only. Thread-safe.
  */
 final class Succession {
 
@@ -36,34 +36,34 @@ final class Succession {
     @GuardedBy("this")
     private final Map<String, Node> followers = new HashMap<>();
 
-    /** The hosts that were writable at the same time as the writer. */
+    /** The hosts that were writable at the same time as the primary. */
     @GuardedBy("this")
-    private final Set<String> competitors = new HashSet<>();
+    private final Set<String> writableBesidePrimary = new HashSet<>();
 
-    /** A promoted host to which other managers may have moved while the writer restarted. */
+    /** A promoted host to which other managers may have moved while the primary restarted. */
     @GuardedBy("this")
-    private Optional<String> contender = Optional.empty();
+    private Optional<String> promotedDuringRestart = Optional.empty();
 
     @GuardedBy("this")
-    private Node writer;
+    private Node primary;
 
-    /** The writer when all other hosts were last known not to compete with it. */
+    /** The primary when it was last known to be the only writable server. */
     @GuardedBy("this")
-    private Node unrivalled;
+    private Node onlyWritable;
 
-    /** The time from which a host that competed with a demoted writer may succeed it. */
+    /** The time from which a host that was writable beside the primary may succeed it after a demotion. */
     @GuardedBy("this")
     private Deadline endOfLeases = Deadline.in(USUAL_TTL);
 
-    /** The writer when the other hosts were last asked. */
+    /** The primary when the other hosts were last asked. */
     @GuardedBy("this")
     private Node compared;
 
     Succession(String host, List<String> hosts, Survey survey) {
         this.host = host;
-        this.writer = survey.node(host);
-        this.unrivalled = writer;
-        this.compared = writer;
+        this.primary = survey.node(host);
+        this.onlyWritable = primary;
+        this.compared = primary;
         this.others = new ArrayList<>(hosts);
         Collections.rotate(others, -hosts.indexOf(host));
         others.remove(host);
@@ -80,33 +80,33 @@ final class Succession {
     }
 
     synchronized boolean isCluster() {
-        return writer.cluster().isPresent();
+        return primary.cluster().isPresent();
     }
 
-    /** Returns the role of the writer's host. A node that has restarted without its cluster is no writer. */
+    /** Returns the role of the primary's host. A node that has restarted without its cluster is no primary. */
     synchronized Role confirm(Node now) {
         if (isCluster() && now.cluster().isEmpty()) {
             return Role.DETACHED;
         }
-        if (now.role() == Role.WRITER) {
-            writer = now;
+        if (now.role() == Role.PRIMARY) {
+            primary = now;
             endOfLeases = Deadline.in(USUAL_TTL);
         }
         return now.role();
     }
 
-    synchronized boolean hasCompetitors() {
-        return !competitors.isEmpty();
+    synchronized boolean hasSeenTwoWritable() {
+        return !writableBesidePrimary.isEmpty();
     }
 
-    /** Whether the writer has restarted, and a follower may have been promoted meanwhile. */
+    /** Whether the primary has restarted, and a follower may have been promoted meanwhile. */
     private synchronized boolean hasRestarted() {
-        return !isCluster() && !writer.hasSameStartAs(unrivalled);
+        return !isCluster() && !primary.hasSameStartAs(onlyWritable);
     }
 
     /** Whether a new connection must wait for the other hosts. That happens once after a restart, also if one of them is off. */
     synchronized boolean needsSurvey() {
-        return hasRestarted() && (contender.isPresent() || !writer.hasSameStartAs(compared));
+        return hasRestarted() && (promotedDuringRestart.isPresent() || !primary.hasSameStartAs(compared));
     }
 
     /** Remembers the followers and the other ways to the same server. */
@@ -114,52 +114,52 @@ final class Succession {
         survey.nodes().forEach((other, node) -> {
             if (node.role() == Role.FOLLOWER) {
                 followers.put(other, node);
-                competitors.remove(other);
-                contender = contender.filter(known -> !known.equals(other));
+                writableBesidePrimary.remove(other);
+                promotedDuringRestart = promotedDuringRestart.filter(known -> !known.equals(other));
             }
-            if (node.server().equals(writer.server())) {
+            if (node.server().equals(primary.server())) {
                 proxies.add(other);
-            } else if (survey.has(host, Role.WRITER)) {
+            } else if (survey.has(host, Role.PRIMARY)) {
                 proxies.remove(other);
             }
         });
-        compared = writer;
-        if (survey.nodes().keySet().containsAll(others) && rivals(survey).isEmpty()) {
-            unrivalled = writer;
+        compared = primary;
+        if (survey.nodes().keySet().containsAll(others) && writableWithOtherData(survey).isEmpty()) {
+            onlyWritable = primary;
         }
     }
 
-    /** The other hosts that can commit, and may lack the locks of the writer. */
-    synchronized List<String> rivals(Survey survey) {
-        return writers(survey).stream()
+    /** The other hosts that can commit, and may lack the locks of the primary. */
+    synchronized List<String> writableWithOtherData(Survey survey) {
+        return writable(survey).stream()
                 .filter(other -> !sharesData(survey.node(other)))
                 .toList();
     }
 
     synchronized List<String> peers(Survey survey) {
-        return writers(survey).stream()
+        return writable(survey).stream()
                 .filter(other -> sharesData(survey.node(other)) || isProxy(other))
                 .toList();
     }
 
     synchronized List<String> promoted(Survey survey) {
-        return rivals(survey).stream()
+        return writableWithOtherData(survey).stream()
                 .filter(other -> !isCluster() && wasPromoted(other, survey))
                 .toList();
     }
 
-    /** Returns a promoted host if the writer has restarted, and so may be a former primary. Both are writable then. */
-    synchronized Optional<String> contender(Survey survey) {
+    /** Returns a promoted host if the primary has restarted, and so may be a former primary. Both are writable then. */
+    synchronized Optional<String> promotedDuringRestart(Survey survey) {
         if (hasRestarted()) {
-            contender = contender.or(() -> promoted(survey).stream().findFirst());
+            promotedDuringRestart = promotedDuringRestart.or(() -> promoted(survey).stream().findFirst());
         }
-        return contender;
+        return promotedDuringRestart;
     }
 
-    /** To be called if the manager stays with a writer that can commit. Warns once of each rival. */
-    synchronized void stayDespiteRivals(Survey survey) {
-        for (String other : rivals(survey)) {
-            if (competitors.add(other)) {
+    /** To be called if the manager stays with a primary that can commit. Warns once of each other writable host. */
+    synchronized void stayDespiteOtherWritable(Survey survey) {
+        for (String other : writableWithOtherData(survey)) {
+            if (writableBesidePrimary.add(other)) {
                 SafeLog.log(
                         Level.WARNING,
                         "the host " + other + " is writable, but the manager keeps its locks on " + host
@@ -169,7 +169,7 @@ final class Succession {
     }
 
     private synchronized boolean sharesData(Node other) {
-        return other.sharesDataWith(writer);
+        return other.sharesDataWith(primary);
     }
 
     private synchronized boolean isProxy(String other) {
@@ -179,15 +179,15 @@ final class Succession {
     private synchronized boolean wasPromoted(String other, Survey survey) {
         Node node = survey.node(other);
         boolean isSwitchover =
-                survey.has(host, Role.FOLLOWER) && (!competitors.contains(other) || endOfLeases.hasPassed());
+                survey.has(host, Role.FOLLOWER) && (!writableBesidePrimary.contains(other) || endOfLeases.hasPassed());
         return isSwitchover
-                || node.timeline() > writer.timeline()
+                || node.timeline() > primary.timeline()
                 || Optional.ofNullable(followers.get(other))
                         .filter(node::hasSameStartAs)
                         .isPresent();
     }
 
-    private List<String> writers(Survey survey) {
-        return others.stream().filter(other -> survey.has(other, Role.WRITER)).toList();
+    private List<String> writable(Survey survey) {
+        return others.stream().filter(other -> survey.has(other, Role.PRIMARY)).toList();
     }
 }

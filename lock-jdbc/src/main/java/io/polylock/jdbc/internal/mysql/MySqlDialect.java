@@ -119,7 +119,7 @@ final class MySqlDialect implements Dialect {
         try {
             return timed.isOnGalera()
                     && MySqlErrors.hasWaitedTooLong(failure)
-                    && MySqlNode.read(borrowed.connection(), clock).role() != Node.Role.WRITER;
+                    && MySqlNode.read(borrowed.connection(), clock).role() != Node.Role.PRIMARY;
         } catch (SQLException e) {
             return true;
         }

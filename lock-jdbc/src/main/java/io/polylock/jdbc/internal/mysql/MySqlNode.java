@@ -42,7 +42,7 @@ final class MySqlNode {
         long asked = client.nanoTime();
         Map<String, String> values = show(connection, VARIABLES);
         if (values.isEmpty()) {
-            return Node.unknown(Role.WRITER, 0);
+            return Node.unknown(Role.PRIMARY, 0);
         }
         long micros = new BigDecimal(values.getOrDefault("timestamp", "0"))
                 .movePointRight(6)
@@ -57,10 +57,10 @@ final class MySqlNode {
         // The readers of Aurora have only the second setting.
         boolean isWritable = Stream.of("read_only", "innodb_read_only")
                 .allMatch(name -> "OFF".equals(values.getOrDefault(name, "OFF")));
-        Role role = isWritable ? Role.WRITER : Role.FOLLOWER;
+        Role role = isWritable ? Role.PRIMARY : Role.FOLLOWER;
         Optional<String> cluster =
                 Optional.ofNullable(values.get("group_replication_group_name")).filter(name -> !name.isEmpty());
-        if (cluster.isPresent() && role == Role.WRITER && !hasMajority(connection)) {
+        if (cluster.isPresent() && role == Role.PRIMARY && !hasMajority(connection)) {
             role = Role.DETACHED;
         } else if ("ON".equals(values.get("wsrep_on"))) {
             cluster = Optional.ofNullable(values.get("wsrep_cluster_state_uuid"));

@@ -191,7 +191,7 @@ final class ConnectionTemplate {
 
     private boolean isOnPrimary(Connection connection) throws SQLException {
         Node node = dialects.of(connection).node(connection, threads.clock());
-        return node.role() == Node.Role.WRITER
+        return node.role() == Node.Role.PRIMARY
                 && lentHosts.accepts(LentConnection.host(connection).orElseThrow(), () -> node);
     }
 

@@ -11,7 +11,7 @@ import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.hosts.Hosts;
 import io.polylock.jdbc.internal.hosts.Node;
-import io.polylock.jdbc.internal.hosts.SingleWriter;
+import io.polylock.jdbc.internal.hosts.SinglePrimary;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
@@ -119,21 +119,21 @@ public record ConnectionSource(
         BackendThreads threads = newThreads();
         Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
         plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
-        Optional<SingleWriter> writer = hosts.size() == 1
+        Optional<SinglePrimary> primary = hosts.size() == 1
                 ? Optional.empty()
-                : Optional.of(new SingleWriter(new Hosts(hosts, plan.nodes, threads)));
+                : Optional.of(new SinglePrimary(new Hosts(hosts, plan.nodes, threads)));
         SqlSupplier<Connection> connector =
-                writer.isPresent() ? writer.get() : hosts.values().iterator().next();
+                primary.isPresent() ? primary.get() : hosts.values().iterator().next();
         RetryingDataSource retrying = new RetryingDataSource(connector, plan.setup, threads.clock());
         HikariDataSource pool = start(plan.config, retrying);
         PoolState state = PoolState.of(pool, retrying);
-        writer.ifPresent(present -> present.onMove(state::replaceConnections));
+        primary.ifPresent(present -> present.onMove(state::replaceConnections));
         return new ConnectionSource(
                 threads,
                 pool,
                 state,
                 new RetryingDataSource(connector, opened -> opened, threads.clock()),
-                sent -> writer.ifPresent(present -> present.doubt(sent)),
+                sent -> primary.ifPresent(present -> present.doubt(sent)),
                 url -> Optional.empty(),
                 () -> close(pool, threads));
     }

@@ -88,8 +88,8 @@ final class PostgresSession {
     static Node node(Connection connection, LockClock client) throws SQLException {
         boolean isReadOnly = PlainSql.queryIfOffered(connection, IS_READ_ONLY_SERVER, row -> row.getBoolean(1))
                 .contains(true);
-        Node.Role role = isReadOnly ? Node.Role.FOLLOWER : Node.Role.WRITER;
-        long timeline = role == Node.Role.WRITER ? timeline(connection) : 0;
+        Node.Role role = isReadOnly ? Node.Role.FOLLOWER : Node.Role.PRIMARY;
+        long timeline = role == Node.Role.PRIMARY ? timeline(connection) : 0;
         long asked = client.nanoTime();
         RowMapper<Node> node = row -> {
             Node.Clock clock = Node.Clock.between(asked, (long) row.getDouble(2), client.nanoTime());

@@ -29,16 +29,16 @@ import java.util.stream.Stream;
  * Leads all connections of a backend to one of several hosts. The drivers would choose a host for each connection. Thread-safe.
  *
  * <ol>
- *   <li>The first writer is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
+ *   <li>The first primary is the first host that can commit. Two such hosts must share their data, and their clocks must agree.
  *   <li>Each new connection asks its server whether it still can commit.
- *   <li>If it cannot, the next host that the {@link Succession} permits becomes the writer. No further statement goes to the former one.
- *   <li>A writer that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if its
+ *   <li>If it cannot, the next host that the {@link Succession} permits becomes the primary. No further statement goes to the former one.
+ *   <li>A primary that seems well is left for a peer after one statement without an answer. It is left for a promoted host only if its
  *       commits need a replica and stall for seconds, because the other managers must come to the same conclusion. They cannot if it has
  *       restarted during a promotion, so nothing is granted then.
  *   <li>Outside a cluster all hosts are asked every few seconds, so that a promotion can be told from a restart.
  * </ol>
  */
-public final class SingleWriter implements SqlSupplier<Connection> {
+public final class SinglePrimary implements SqlSupplier<Connection> {
 
     /** Less than the drift of the default TTL. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
@@ -49,11 +49,11 @@ public final class SingleWriter implements SqlSupplier<Connection> {
     @GuardedBy("this")
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
 
-    private volatile Optional<Succession> writer = Optional.empty();
+    private volatile Optional<Succession> primary = Optional.empty();
     private volatile Doubts doubts;
     private volatile Runnable evictConnections = () -> {};
 
-    public SingleWriter(Hosts hosts) {
+    public SinglePrimary(Hosts hosts) {
         this.hosts = hosts;
         this.doubts = new Doubts(hosts.threads().clock());
     }
@@ -63,18 +63,18 @@ public final class SingleWriter implements SqlSupplier<Connection> {
         evictConnections = eviction;
     }
 
-    /** Without a writer, returns a connection to a follower, whose errors tell the cause. */
+    /** Without a primary, returns a connection to a follower, whose errors tell the cause. */
     @Override
     public synchronized Connection get() throws SQLException {
-        if (writer.isEmpty()) {
+        if (primary.isEmpty()) {
             Survey survey = hosts.survey(hosts.names());
-            if (!moveToFirst(withRole(Role.WRITER, survey), survey)) {
+            if (!moveToFirst(withRole(Role.PRIMARY, survey), survey)) {
                 String follower =
                         withRole(Role.FOLLOWER, survey).stream().findFirst().orElseThrow(() -> failureOf(survey));
                 return keep(hosts.contact(follower), Role.FOLLOWER);
             }
         }
-        Succession current = writer.orElseThrow();
+        Succession current = primary.orElseThrow();
         Contact contact;
         try {
             contact = hosts.contact(current.host());
@@ -82,15 +82,15 @@ public final class SingleWriter implements SqlSupplier<Connection> {
             if (!moveOn(current, Optional.empty())) {
                 throw unreachable;
             }
-            return openOnWriter();
+            return openOnPrimary();
         }
         Role role = current.confirm(contact.node());
-        if (role == Role.WRITER && !doubts.hasNew() && !current.needsSurvey()) {
+        if (role == Role.PRIMARY && !doubts.hasNew() && !current.needsSurvey()) {
             return keep(contact, role);
         }
         LentConnection.abort(contact.connection());
         var unused = moveOn(current, Optional.of(contact.node()));
-        return openOnWriter();
+        return openOnPrimary();
     }
 
     /** Reports a statement without an answer. */
@@ -98,34 +98,34 @@ public final class SingleWriter implements SqlSupplier<Connection> {
         doubts.add(sentNanos);
     }
 
-    private Connection openOnWriter() throws SQLException {
-        Contact contact = hosts.contact(writer.orElseThrow().host());
-        return keep(contact, writer.orElseThrow().confirm(contact.node()));
+    private Connection openOnPrimary() throws SQLException {
+        Contact contact = hosts.contact(primary.orElseThrow().host());
+        return keep(contact, primary.orElseThrow().confirm(contact.node()));
     }
 
     private synchronized Connection keep(Contact contact, Role role) throws SQLException {
         if (role == Role.DETACHED) {
             LentConnection.abort(contact.connection());
-            throw noWriter();
+            throw noPrimary();
         }
         opened.add(contact.connection());
         return contact.connection();
     }
 
-    private boolean moveOn(Succession current, Optional<Node> ofWriter) throws SQLException {
+    private boolean moveOn(Succession current, Optional<Node> ofPrimary) throws SQLException {
         Survey survey = hosts.survey(current.others());
-        ofWriter.ifPresent(node -> survey.nodes().put(current.host(), node));
+        ofPrimary.ifPresent(node -> survey.nodes().put(current.host(), node));
         return decide(current, survey);
     }
 
-    /** Returns true if the writer has changed. A writer that is missing in the survey is unreachable. */
+    /** Returns true if the primary has changed. A primary that is missing in the survey is unreachable. */
     private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
-        if (!survey.nodes().containsKey(current.host()) && current.hasCompetitors()) {
-            // the other managers stay while the writer works, so one lost attempt to connect must not move this one
+        if (!survey.nodes().containsKey(current.host()) && current.hasSeenTwoWritable()) {
+            // the other managers stay while the primary works, so one lost attempt to connect must not move this one
             survey.nodes().putAll(hosts.survey(List.of(current.host())).nodes());
         }
         boolean hasFailed = !survey.nodes().containsKey(current.host())
-                || current.confirm(survey.node(current.host())) != Role.WRITER;
+                || current.confirm(survey.node(current.host())) != Role.PRIMARY;
         boolean leavesForPeer = hasFailed || doubts.hasNew();
         boolean leavesForPromoted =
                 hasFailed || (doubts.showStall() && survey.node(current.host()).commits() == Node.Commits.WITH_REPLICA);
@@ -142,20 +142,20 @@ public final class SingleWriter implements SqlSupplier<Connection> {
             reportUnproven(current, survey);
             return false;
         }
-        Optional<String> contender = current.contender(survey);
-        if (contender.isPresent()) {
+        Optional<String> promotedDuringRestart = current.promotedDuringRestart(survey);
+        if (promotedDuringRestart.isPresent()) {
             evictConnections.run();
-            throw twoWriters(current.host(), contender.get());
+            throw twoWritableHosts(current.host(), promotedDuringRestart.get());
         }
-        current.stayDespiteRivals(survey);
+        current.stayDespiteOtherWritable(survey);
         return false;
     }
 
     private void reportUnproven(Succession current, Survey survey) {
-        if (!current.rivals(survey).isEmpty() && hasReported.trySetFor(Duration.ofMinutes(1))) {
+        if (!current.writableWithOtherData(survey).isEmpty() && hasReported.trySetFor(Duration.ofMinutes(1))) {
             SafeLog.log(
                     Level.WARNING,
-                    "the manager does not move to " + current.rivals(survey) + ", which may lack the locks of "
+                    "the manager does not move to " + current.writableWithOtherData(survey) + ", which may lack the locks of "
                             + current.host() + "; restart the application if that host is the primary");
         }
     }
@@ -171,11 +171,11 @@ public final class SingleWriter implements SqlSupplier<Connection> {
             }
         }
         Succession next = new Succession(candidates.get(0), hosts.names(), survey);
-        writer.ifPresent(former ->
+        primary.ifPresent(former ->
                 SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
-        boolean isSameData = writer.filter(former -> former.peers(survey).contains(next.host()))
+        boolean isSameData = primary.filter(former -> former.peers(survey).contains(next.host()))
                 .isPresent();
-        writer = Optional.of(next);
+        primary = Optional.of(next);
         doubts = new Doubts(hosts.threads().clock());
         evictConnections.run();
         if (!isSameData) {
@@ -188,7 +188,7 @@ public final class SingleWriter implements SqlSupplier<Connection> {
     private static void requireAgreement(String one, String other, Survey survey) throws SQLException {
         if (!survey.node(one).sharesDataWith(survey.node(other))
                 || !survey.node(one).membership().equals(survey.node(other).membership())) {
-            throw twoWriters(one, other);
+            throw twoWritableHosts(one, other);
         }
         Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
         if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
@@ -206,9 +206,9 @@ public final class SingleWriter implements SqlSupplier<Connection> {
 
     /** Asks more often while a host is down or writable, because it may become a follower and be promoted soon after. */
     private void watchLater(Succession current, Survey last) {
-        boolean isCalm = last.has(current.host(), Role.WRITER)
+        boolean isCalm = last.has(current.host(), Role.PRIMARY)
                 && last.nodes().keySet().containsAll(current.others())
-                && current.rivals(last).isEmpty();
+                && current.writableWithOtherData(last).isEmpty();
         if (!current.isCluster()) {
             hosts.threads().after(Duration.ofSeconds(isCalm ? 5 : 1), hosts.pool(), () -> watch(current, last));
         }
@@ -219,7 +219,7 @@ public final class SingleWriter implements SqlSupplier<Connection> {
         try {
             survey = hosts.survey(hosts.names());
             synchronized (this) {
-                if (hosts.threads().isClosed() || writer.orElseThrow() != current || decide(current, survey)) {
+                if (hosts.threads().isClosed() || primary.orElseThrow() != current || decide(current, survey)) {
                     return;
                 }
             }
@@ -240,16 +240,16 @@ public final class SingleWriter implements SqlSupplier<Connection> {
                 .filter(Objects::nonNull)
                 .min(Comparator.comparing(
                         failure -> String.valueOf(failure.getSQLState()).startsWith("08")))
-                .orElseGet(SingleWriter::noWriter);
+                .orElseGet(SinglePrimary::noPrimary);
     }
 
-    static SQLException twoWriters(String one, String other) {
+    static SQLException twoWritableHosts(String one, String other) {
         return SqlErrors.unsafeSetup(
                 "has two writable hosts that are not one cluster, " + one + " and " + other
                         + ", so a lock could have two holders; make all but the primary read-only, or remove them from the URL");
     }
 
-    private static SQLException noWriter() {
+    private static SQLException noPrimary() {
         return new SQLException(
                 "no host can commit as a member of its cluster; restore the majority, or list only one host if the cluster is dissolved",
                 "08004");
