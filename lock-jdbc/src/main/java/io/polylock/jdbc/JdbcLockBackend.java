@@ -102,8 +102,8 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Uses a data source of the application. Does not connect. If the data source has several hosts, the backend closes the
-     * connections that lead to a former primary.
+     * Uses a data source of the application. Does not connect. For a HikariCP pool with a list of hosts, the backend opens as many
+     * connections of its own with the same login, because only these show which host is the primary. See {@link #withSharedPool()}.
      *
      * @param dataSource usually a pool; stays open when the backend is closed. On PostgreSQL, a pool other than HikariCP needs at
      *     least two connections
@@ -139,6 +139,15 @@ public final class JdbcLockBackend implements LockBackend {
      */
     public JdbcLockBackend withPollInterval(Duration interval) {
         return new JdbcLockBackend(settings.withPollInterval(interval), target.forAnotherBackend());
+    }
+
+    /**
+     * Returns the same backend, which borrows from the data source even if that is a HikariCP pool with a list of hosts. It then needs no
+     * pool of its own, but cannot see a second writable host. Call this before the first request, and use and close the returned backend
+     * instead of this one.
+     */
+    public JdbcLockBackend withSharedPool() {
+        return new JdbcLockBackend(settings, target.forAnotherBackend().shared());
     }
 
     /**

@@ -7,6 +7,7 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.LogCapture;
@@ -92,6 +93,11 @@ public final class HostListScenarios {
                         "first calls on a pool that starts on the replica",
                         servers,
                         HostListScenarios::servesTheFirstCalls),
+                test("former primary, shared pool", servers, HostListScenarios::avoidsAFormerPrimaryOnASharedPool),
+                test(
+                        "a pool whose database is down at the start",
+                        servers,
+                        HostListScenarios::seesAllHostsAfterAnOutageAtTheStart),
                 test("idle manager on a former primary", servers, HostListScenarios::distrustsARestartedWriter),
                 test("promotion by a restart", servers, HostListScenarios::followsASwitchoverToARestartedHost),
                 test("replica made writable by mistake", servers, HostListScenarios::staysWithAWriterThatWorks),
@@ -112,10 +118,11 @@ public final class HostListScenarios {
         return url.replace(Firewall.address(url), Firewall.address(url) + "," + Firewall.address(other));
     }
 
-    /** A data source shows only the hosts to which it connects; {@link #refusesAlternatingWriters} covers it. */
     private void refusesTwoWriters() {
-        try (LockBackend backend = LockBackend.open(BackendUrl.parse(url))) {
+        try (LockBackend backend = LockBackend.open(BackendUrl.parse(url));
+                Pool.Client client = Pool.withFullPool(url, 2)) {
             assertTwoWriters(backend);
+            assertTwoWriters(client.backend());
         }
     }
 
@@ -189,6 +196,41 @@ public final class HostListScenarios {
             assertGrantsNothing(client);
             first.promote();
             assertGrantsOn(first, client);
+        }
+    }
+
+    private void avoidsAFormerPrimaryOnASharedPool() {
+        second.demote();
+        try (Pool.Client client = Pool.withFullPool(
+                url + "&failOverReadOnly=false&hostRecheckSeconds=0", 2, JdbcLockBackend::withSharedPool)) {
+            assertGrantsOn(first, client);
+            first.kill();
+            // These servers have equal timelines, so the backend must see the second one read-only before its
+            // promotion.
+            Eventually.until(Outages.PATIENCE, () -> String.valueOf(
+                            failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT))))
+                    .contains("read-only"));
+            second.promote();
+            assertGrantsOn(second, client);
+            first.restart();
+            second.kill();
+            assertGrantsNothing(client);
+        }
+    }
+
+    private void seesAllHostsAfterAnOutageAtTheStart() {
+        first.kill();
+        second.kill();
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(url);
+        try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING);
+                Pool.Client client = new Pool.Client(JdbcLockBackend.of(pool), pool::close)) {
+            assertGrantsNothing(client);
+            first.restart();
+            assertGrantsOn(first, client);
+            second.restart();
+            Eventually.until(Outages.PATIENCE, () -> log.messages().stream()
+                    .anyMatch(message -> message.contains(" is writable")));
         }
     }
 

@@ -10,6 +10,7 @@ import io.polylock.ManagerOptions;
 import io.polylock.ReleaseOutcome;
 import io.polylock.servers.LogCapture;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -21,8 +22,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /**
- * Data sources that serve an application, and must therefore lock, wait and close without a warning. Uses only the public API, so that it
- * also runs with the jars of an earlier version.
+ * Data sources that serve an application, and must therefore lock, wait and close without a needless warning.
  */
 final class OrdinarySetups {
 
@@ -30,28 +30,40 @@ final class OrdinarySetups {
     private static final ManagerOptions PATIENT = ManagerOptions.DEFAULTS.withAnswerWithin(PATIENCE);
 
     private final String primary;
+    private final List<String> warnings;
 
     OrdinarySetups(String primary) {
-        this.primary = primary;
+        this(primary, List.of());
         LockManager.open(primary + "&polylock.createTable=true", PATIENT).close();
+    }
+
+    private OrdinarySetups(String primary, List<String> warnings) {
+        this.primary = primary;
+        this.warnings = warnings;
+    }
+
+    /** For data sources with a list of hosts that the backend uses as they are. */
+    private OrdinarySetups warningOfHosts() {
+        return new OrdinarySetups(primary, List.of("cannot see the other hosts"));
     }
 
     /** Each pool, a data source without a pool, and a pool around that. */
     Stream<DynamicTest> onEachDataSource(String form, String url) {
+        OrdinarySetups uncopied = url.contains(",") ? warningOfHosts() : this;
         Stream<DynamicTest> pools = Stream.of(PoolLibrary.values())
                 .map(library -> DynamicTest.dynamicTest(library + ", " + form, () -> {
                     PoolLibrary.Opened opened = library.open(url, PoolLibrary.Commit.AUTO);
                     AutoCloseable pool = opened.pool();
                     try (pool) {
-                        assertWorks(opened.source());
+                        (opened.source() instanceof HikariDataSource ? this : uncopied).assertWorks(opened.source());
                     }
                 }));
         DataSource plain = new DriverManagerDataSource(url);
         return Stream.concat(
                 pools,
                 Stream.of(
-                        DynamicTest.dynamicTest("no pool, " + form, () -> assertWorks(plain)),
-                        onHikari("around a data source, " + form, pool -> pool.setDataSource(plain))));
+                        DynamicTest.dynamicTest("no pool, " + form, () -> uncopied.assertWorks(plain)),
+                        uncopied.onHikari("around a data source, " + form, pool -> pool.setDataSource(plain))));
     }
 
     DynamicTest onHikari(String form, Consumer<HikariDataSource> settings) {
@@ -90,7 +102,8 @@ final class OrdinarySetups {
                     assertThat(other.lock(name).tryAcquire()).isEmpty();
                     assertThat(lease.release()).isEqualTo(ReleaseOutcome.RELEASED);
                 }
-                assertThat(log.messages()).isEmpty();
+                assertThat(log.messages()).zipSatisfy(warnings, (message, part) -> assertThat(message)
+                        .contains(part));
             }
         }
     }

@@ -10,6 +10,7 @@ import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** The two sources of connections. */
 public enum Pool {
@@ -36,11 +37,15 @@ public enum Pool {
     }
 
     static Client withFullPool(String url, int size) {
+        return withFullPool(url, size, UnaryOperator.identity());
+    }
+
+    static Client withFullPool(String url, int size, UnaryOperator<JdbcLockBackend> settings) {
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl(url);
         config.setMaximumPoolSize(size);
         HikariDataSource pool = new HikariDataSource(config);
         Eventually.until(Outages.PATIENCE, () -> pool.getHikariPoolMXBean().getTotalConnections() == size);
-        return new Client(JdbcLockBackend.of(pool), pool::close);
+        return new Client(settings.apply(JdbcLockBackend.of(pool)), pool::close);
     }
 }

@@ -5,11 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.servers.LogCapture;
 import io.polylock.servers.PostgresPair;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.nio.file.Files;
@@ -21,12 +26,17 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -99,6 +109,79 @@ class PostgresSetupsIT {
                     pool.setUsername("orders");
                     pool.addDataSourceProperty("password", "example");
                 }));
+    }
+
+    @Test
+    void aPoolThatHasAllConnectionsOfItsRoleIsUsedAsItIs() throws Exception {
+        try (PostgresServer server = PostgresServer.start();
+                Connection admin = server.connectAsAdmin();
+                HikariDataSource pool = new HikariDataSource()) {
+            LockManager.open(server.url() + "&polylock.createTable=true").close();
+            pool.setJdbcUrl(server.url().replace("//", "//localhost:" + server.port() + ","));
+            pool.setMaximumPoolSize(1);
+            pool.getConnection().close();
+            PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
+            try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING);
+                    LockBackend backend = JdbcLockBackend.of(pool)) {
+                assertThat(backend.tryAcquire(Outages.unused(Outages.PATIENCE)))
+                        .isInstanceOf(Acquisition.Granted.class);
+                assertThat(log.messages()).singleElement().asString().contains("cannot see the other hosts");
+            }
+        }
+    }
+
+    @Test
+    void aPoolThatStartsOnTheStandbyListensOnThePrimary() throws Exception {
+        String url = one.replace("//", "//127.0.0.1:" + PAIR.replicaPort() + ",") + "&ApplicationName=listening";
+        JdbcTemplate primary = new JdbcTemplate(new DriverManagerDataSource(one));
+        try (Pool.Client client = Pool.withFullPool(url, 2);
+                LockManager locks = LockManager.of(client.backend());
+                LockManager other = LockManager.open(one)) {
+            Lease held = other.lock("awaited").acquire(Outages.PATIENCE);
+            CompletableFuture<Lease> waiting = locks.lock("awaited").acquireAsync(Outages.PATIENCE);
+            Eventually.until(Outages.PATIENCE, () -> !primary.queryForList(
+                            "SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND application_name = 'listening'")
+                    .isEmpty());
+            held.close();
+            waiting.join().close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0A000", "08006", "57014", "P0001"})
+    void aCheckThatCannotRunCostsNeitherALockNorAConnection(String state) throws Exception {
+        try (PostgresServer server = PostgresServer.start();
+                Connection admin = server.connectAsAdmin()) {
+            LockManager.open(server.url() + "&polylock.createTable=true").close();
+            PlainSql.execute(
+                    admin,
+                    """
+                    CREATE SEQUENCE questions; GRANT ALL ON questions TO polylock;
+                    ALTER FUNCTION pg_walfile_name RENAME TO former_name; ALTER FUNCTION pg_partition_tree RENAME TO former_tree;
+                    CREATE FUNCTION pg_catalog.pg_walfile_name(pg_lsn) RETURNS text LANGUAGE plpgsql
+                    AS $$ BEGIN PERFORM nextval('public.questions'); RAISE SQLSTATE '%1$s'; END $$;
+                    CREATE FUNCTION pg_catalog.pg_partition_tree(regclass) RETURNS TABLE (relid regclass) LANGUAGE plpgsql
+                    AS $$ BEGIN RAISE SQLSTATE '%1$s'; END $$
+                    """
+                            .formatted(state));
+            for (String url : List.of(server.url(), server.url().replace("//", "//localhost:" + server.port() + ","))) {
+                try (HikariDataSource pool = new HikariDataSource();
+                        LockBackend backend = JdbcLockBackend.of(pool).withSharedPool()) {
+                    pool.setJdbcUrl(url);
+                    pool.setMaximumPoolSize(1);
+                    JdbcTemplate sql = new JdbcTemplate(pool);
+                    var session = sql.queryForMap("SELECT pg_backend_pid()");
+
+                    assertThat(backend.tryAcquire(Outages.unused(Outages.PATIENCE)))
+                            .isInstanceOf(Acquisition.Granted.class);
+
+                    assertThat(sql.queryForMap("SELECT pg_backend_pid()")).isEqualTo(session);
+                    assertThat(PlainSql.isTrue(admin, "SELECT is_called FROM questions"))
+                            .as("the server was asked about itself")
+                            .isEqualTo(url.contains(","));
+                }
+            }
+        }
     }
 
     @Test

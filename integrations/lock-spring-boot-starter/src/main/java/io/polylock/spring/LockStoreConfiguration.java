@@ -62,9 +62,13 @@ final class LockStoreConfiguration {
         @Bean
         LockStore polylockJdbcStore(
                 ObjectProvider<DataSource> dataSource, LockConnections connections, PolylockProperties properties) {
-            return new LockStore("the DataSource with lock-jdbc", List.of(DataSource.class), () -> JdbcLockBackend.of(
-                            connections.open(dataSource.getObject()), new JdbcOptions(properties.table()))
-                    .withRetention(properties.retention()));
+            return new LockStore("the DataSource with lock-jdbc", List.of(DataSource.class), () -> {
+                DataSource application = dataSource.getObject();
+                JdbcLockBackend backend = JdbcLockBackend.of(
+                                connections.open(application), new JdbcOptions(properties.table()))
+                        .withRetention(properties.retention());
+                return properties.sharePool() ? backend.withSharedPool() : backend;
+            });
         }
     }
 

@@ -1,30 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
-import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A flag that clears itself after a time. Thread-safe. */
 public final class ExpiringFlag {
 
-    private final AtomicLong endNanos =
-            new AtomicLong(Deadline.in(Duration.ZERO).nanos());
+    private final LockClock clock;
+    private final AtomicLong endNanos;
 
-    public ExpiringFlag() {}
+    public ExpiringFlag() {
+        this(LockClock.system());
+    }
+
+    public ExpiringFlag(LockClock clock) {
+        this.clock = clock;
+        this.endNanos = new AtomicLong(clock.nanoTime());
+    }
 
     public void setFor(Duration time) {
-        endNanos.set(Deadline.in(time).nanos());
+        endNanos.set(clock.nanoTime() + time.toNanos());
     }
 
     /** Returns false, and changes nothing, if the flag is set. */
     public boolean trySetFor(Duration time) {
         long last = endNanos.get();
-        return new Deadline(last).hasPassed()
-                && endNanos.compareAndSet(last, Deadline.in(time).nanos());
+        long now = clock.nanoTime();
+        return last - now <= 0 && endNanos.compareAndSet(last, now + time.toNanos());
     }
 
     public boolean isSet() {
-        return !new Deadline(endNanos.get()).hasPassed();
+        return endNanos.get() - clock.nanoTime() > 0;
     }
 }

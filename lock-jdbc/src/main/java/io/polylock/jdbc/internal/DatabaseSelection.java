@@ -107,8 +107,8 @@ public final class DatabaseSelection implements DialectSource {
             throw ofUnknown.backendClosed();
         }
         if (selected.isEmpty()) {
-            selected = Optional.of(product.parts(
-                    target.connections(), executor, settings, target.server().apply(product.title())));
+            selected = Optional.of(
+                    product.parts(executor, settings, target.server().apply(product.title())));
         }
     }
 }

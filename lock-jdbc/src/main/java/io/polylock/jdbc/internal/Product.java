@@ -5,7 +5,6 @@ import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.mysql.MySqlDatabase;
 import io.polylock.jdbc.internal.mysql.MySqlUrl;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.postgresql.PostgresDatabase;
 import io.polylock.jdbc.internal.postgresql.PostgresUrl;
 import io.polylock.jdbc.internal.table.DatabaseParts;
@@ -64,11 +63,10 @@ public enum Product {
      *
      * @param server the description of the server in messages
      */
-    DatabaseParts parts(
-            ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
+    DatabaseParts parts(OperationExecutor executor, TableSettings settings, String server) {
         return this == POSTGRESQL
-                ? PostgresDatabase.parts(connections, executor, settings.table(), server)
-                : MySqlDatabase.parts(connections, executor, settings, server);
+                ? PostgresDatabase.parts(executor, settings.table(), server)
+                : MySqlDatabase.parts(executor, settings, server);
     }
 
     /** The name in messages. */

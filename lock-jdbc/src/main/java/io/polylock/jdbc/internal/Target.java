@@ -33,6 +33,11 @@ public record Target(ConnectionSource connections, Optional<Product> product, Un
         return new Target(connections, known, product -> product + source);
     }
 
+    /** The same database, on the application's data source as it is. */
+    public Target shared() {
+        return new Target(connections.shared(), product, server);
+    }
+
     /** The same database for a further backend. */
     public Target forAnotherBackend() {
         return new Target(connections.forAnotherBackend(), product, server);

@@ -92,6 +92,31 @@ final class Client implements AutoCloseable {
         }
     }
 
+    /** Starts a light traffic: one kept lease, calls for free locks, and updates of the counter. */
+    void startLight(Counter counter) throws InterruptedException {
+        String kept = newName("kept");
+        long sent = System.nanoTime();
+        Lease lease = lock(kept).acquire(LIMIT);
+        history.keep(Call.since(sent, this, kept), lease);
+        repeat(this::waitForAFreeLock, KEEP_INTERVAL);
+        startCounting(counter);
+    }
+
+    void startCounting(Counter counter) {
+        repeat(
+                () -> {
+                    Holding holding = acquire(lock("counter"), WAIT);
+                    counter.increment(this);
+                    holding.release();
+                },
+                STEP);
+    }
+
+    /** Takes one lock, so that the manager knows its primary. */
+    void connect() throws InterruptedException {
+        useBlocking(newName("first"), LIMIT);
+    }
+
     /** Returns true if the traffic has readers and writers of {@link History#sharedLock}. */
     boolean hasReaders() {
         return hasReaders;

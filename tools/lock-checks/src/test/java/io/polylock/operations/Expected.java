@@ -123,6 +123,10 @@ record Expected(Forgotten forgotten, Duration window, Duration longestWait, int 
         if (result.longestWait().length().compareTo(longestWait) > 0) {
             found.add("no grant for " + result.describe(result.longestWait()));
         }
+        if (result.lostUpdates() > 0) {
+            found.add("updates lost: " + result.lostUpdates());
+        }
+        result.harmToApplication().ifPresent(error -> found.add("the application cannot write: " + error));
         if (result.droppedUndos() > 0) {
             found.add("undos dropped: " + result.droppedUndos());
         }

@@ -19,10 +19,12 @@ final class LaggingDeployment implements Deployment {
 
     private final List<DelayedLink> links = new ArrayList<>();
     private final DatabasePair pair;
+    private final String url;
 
-    LaggingDeployment(Function<IntUnaryOperator, DatabasePair> routedPair) {
+    LaggingDeployment(Function<IntUnaryOperator, DatabasePair> routedPair, Function<DatabasePair, String> address) {
         this.pair = routedPair.apply(this::link);
-        DatabaseDeployment.createTable(url());
+        this.url = address.apply(pair);
+        DatabaseDeployment.createTable(url);
     }
 
     private int link(int primaryPort) {
@@ -32,16 +34,16 @@ final class LaggingDeployment implements Deployment {
     }
 
     /** Every commit succeeds, but only after the time limit of its request. */
-    void lag(Trial trial) {
+    void lag(Trial trial, Duration length) {
         links.forEach(link -> link.delayBy(LAG));
         trial.openClient();
-        Trial.take(LENGTH);
+        Trial.take(length);
         links.forEach(DelayedLink::endDelay);
     }
 
     @Override
     public String url() {
-        return pair.urlAt(pair.primaryPort());
+        return url;
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.polylock.operations;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -11,6 +12,8 @@ import java.util.stream.Stream;
  * @param grants the number of leases
  * @param reads the number of read leases among them
  * @param overlaps the leases of one lock that were held at the same time
+ * @param lostUpdates the updates that the {@link Counter} has lost
+ * @param harmToApplication the error of a write of the application that would succeed without the locks
  * @param outdatedReaders the readers that got a smaller fencing token than an earlier lease
  * @param wrongTokens the other fencing tokens that were not larger than an earlier one
  * @param forbiddenGrants the calls that got a lease from a primary that was cut off, where the procedure forbids that
@@ -27,6 +30,8 @@ record Result(
         int grants,
         long reads,
         List<Conflict> overlaps,
+        int lostUpdates,
+        Optional<String> harmToApplication,
         List<Conflict> outdatedReaders,
         List<String> wrongTokens,
         List<Call> forbiddenGrants,
@@ -64,12 +69,13 @@ record Result(
                 .max(Long::compare)
                 .map(nanos -> " (the last one called at " + millis(nanos) + " ms)")
                 .orElse("");
-        return ("grants %s, reads %s, overlaps %s, outdated readers %s, tokens out of order %s, starved %s, leases lost %s,"
+        return ("grants %s, reads %s, overlaps %s, updates lost %s, outdated readers %s, tokens out of order %s, starved %s, leases lost %s,"
                         + " free locks refused %s%s, tries failed %s, longest wait %s ms, undos dropped %s, connections left %s")
                 .formatted(
                         grants,
                         reads,
                         overlaps.size(),
+                        lostUpdates,
                         outdatedReaders.size(),
                         wrongTokens.size(),
                         starved.size(),

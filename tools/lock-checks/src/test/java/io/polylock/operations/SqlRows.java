@@ -42,6 +42,7 @@ final class SqlRows {
     }
 
     private static Stream<Row<?>> replicated(String setup, Function<IntUnaryOperator, DatabasePair> routedPair) {
+        String bothHosts = setup + ", both hosts in the URL";
         Supplier<DatabasePair> pair = () -> routedPair.apply(IntUnaryOperator.identity());
         Supplier<DatabaseDeployment> servers = () -> new DatabaseDeployment(pair.get());
         return Stream.of(
@@ -58,12 +59,27 @@ final class SqlRows {
                                         .formatted(
                                                 LaggingDeployment.LAG.toSeconds(),
                                                 LaggingDeployment.LENGTH.toSeconds()),
-                                () -> new LaggingDeployment(routedPair),
-                                LaggingDeployment::lag,
+                                () -> new LaggingDeployment(
+                                        routedPair, started -> started.urlAt(started.primaryPort())),
+                                (lagging, trial) -> lagging.lag(trial, LaggingDeployment.LENGTH),
                                 Expected.noHarm(50))
                         .alone(),
                 new Row<>(
-                                setup + ", both hosts in the URL",
+                                bothHosts,
+                                "commits stall for 4 s",
+                                () -> new LaggingDeployment(routedPair, DatabasePair::urlOfBoth),
+                                (lagging, trial) -> lagging.lag(trial, LaggingDeployment.LAG),
+                                Expected.noHarm(15))
+                        .alone(),
+                new Row<>(
+                                bothHosts,
+                                "failover, former primary returns as a replica, failover back",
+                                () -> new TwoHostsDeployment(pair.get()),
+                                TwoHostsDeployment::failOverAndBack,
+                                Expected.noHarm(15))
+                        .alone(),
+                new Row<>(
+                                bothHosts,
                                 "primary killed, promotion, former primary returns writable",
                                 () -> new TwoHostsDeployment(pair.get()),
                                 TwoHostsDeployment::failOverAndRestartFormerPrimary,

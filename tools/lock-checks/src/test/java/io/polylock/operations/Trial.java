@@ -7,10 +7,13 @@ import io.polylock.LockException;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BrokenBarrierException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
@@ -20,12 +23,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Runs one procedure under traffic, and measures what the clients see. Used by one thread. */
 final class Trial implements AutoCloseable {
 
     private static final int BURST = 48;
+    private static final int UPDATES_AFTER_IDLE = 10;
     private static final Duration WARM_UP = Duration.ofSeconds(2);
     private static final Duration CHALLENGE_INTERVAL = Duration.ofSeconds(2);
     private static final Duration POLL = Duration.ofMillis(200);
@@ -41,6 +46,12 @@ final class Trial implements AutoCloseable {
 
     /** The waits of the clients that a deployment has ended. */
     private final List<Call> formerWaits = new ArrayList<>();
+
+    /** The clients that make no call during the procedure. */
+    private final List<Client> idle = new ArrayList<>();
+
+    private final Counter counter = new Counter();
+    private final Deque<Runnable> closings = new ArrayDeque<>();
 
     private int formerDroppedUndos;
     private long start;
@@ -162,6 +173,11 @@ final class Trial implements AutoCloseable {
     }
 
     private Result measure(Runnable procedure) throws InterruptedException {
+        String firstUrl = deployment.url();
+        boolean isSql = firstUrl.startsWith("jdbc:");
+        if (isSql) {
+            openInEachWay(firstUrl);
+        }
         long opened = System.nanoTime();
         open("separate", deployment.separateUrl()).start();
         open("running", deployment.url()).start();
@@ -174,7 +190,9 @@ final class Trial implements AutoCloseable {
         procedure.run();
         long end = System.nanoTime();
 
+        idle.forEach(client -> client.startCounting(counter));
         awaitGrants();
+        Optional<String> harmToApplication = isSql ? ApplicationPool.harm(firstUrl) : Optional.empty();
         history.changeSharedLock();
         long changed = System.nanoTime();
         Client auditor = open("auditor", deployment.url());
@@ -194,7 +212,7 @@ final class Trial implements AutoCloseable {
         int droppedUndos =
                 formerDroppedUndos + connected().mapToInt(Client::droppedUndos).sum();
 
-        for (Client client : clients) {
+        for (Client client : allClients()) {
             client.stop();
         }
         history.kept().forEach(Holding::release);
@@ -205,6 +223,8 @@ final class Trial implements AutoCloseable {
                 history.grants(),
                 history.reads(),
                 history.overlaps(),
+                counter.lostUpdates(),
+                harmToApplication,
                 history.outdatedReaders(),
                 history.wrongTokens(),
                 history.forbiddenGrants(),
@@ -215,6 +235,23 @@ final class Trial implements AutoCloseable {
                 longestWait,
                 droppedUndos,
                 connectionsLeft);
+    }
+
+    /** Opens a busy and an idle client in each way. They all share one counter. */
+    private void openInEachWay(String url) throws InterruptedException {
+        for (Way way : Way.values()) {
+            Function<ManagerOptions, LockManager> opening = options -> way.open(url, options, closings::push);
+            Client busy = new Client("busy-" + way, history, deployment.traffic(), opening);
+            clients.add(busy);
+            busy.startLight(counter);
+            Client resting = new Client("idle-" + way, history, deployment.traffic(), opening);
+            idle.add(resting);
+            resting.connect();
+        }
+    }
+
+    private List<Client> allClients() {
+        return Stream.concat(clients.stream(), idle.stream()).toList();
     }
 
     /** Does not count again after it has found none: a sentinel that reconnects looks like a client until it has sent its name. */
@@ -243,7 +280,12 @@ final class Trial implements AutoCloseable {
     }
 
     private List<String> starved() {
-        return connected().filter(Client::hasReaders).flatMap(history::starved).toList();
+        return Stream.concat(
+                        connected().filter(Client::hasReaders).flatMap(history::starved),
+                        idle.stream()
+                                .filter(client -> counter.updatesOf(client) < UPDATES_AFTER_IDLE)
+                                .map(client -> "the updates of " + client))
+                .toList();
     }
 
     private boolean allHaveGrantsSince(long nanos) {
@@ -278,6 +320,9 @@ final class Trial implements AutoCloseable {
 
     @Override
     public void close() {
-        clients.forEach(Client::close);
+        allClients().forEach(Client::close);
+        while (!closings.isEmpty()) {
+            closings.pop().run();
+        }
     }
 }

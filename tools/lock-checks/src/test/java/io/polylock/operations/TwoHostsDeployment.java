@@ -10,6 +10,9 @@ final class TwoHostsDeployment implements Deployment {
     /** Enough for more than the 50 statements after which Connector/J would return to the first host. */
     private static final Duration TWO_PRIMARIES = Duration.ofSeconds(4);
 
+    /** Longer than the 5 s after which an idle manager asks the hosts again. */
+    private static final Duration BETWEEN_STEPS = Duration.ofSeconds(7);
+
     private final DatabasePair pair;
     private String url;
 
@@ -28,11 +31,25 @@ final class TwoHostsDeployment implements Deployment {
         pair.promoteReplica();
         trial.openClient();
         trial.awaitGrants();
+        Trial.take(BETWEEN_STEPS);
         url = pair.urlAt(pair.replicaPort());
         pair.restartPrimaryAlone();
         Trial.take(TWO_PRIMARIES);
         pair.terminateReplicaConnections();
         Trial.take(TWO_PRIMARIES);
+    }
+
+    /** Both servers are stopped in turn, as for a patch. The first one is a replica between the two steps. */
+    void failOverAndBack(Trial trial) {
+        pair.demotePrimary();
+        pair.killPrimary();
+        pair.promoteReplica();
+        trial.awaitGrants();
+        DatabasePair swapped = pair.rejoinPrimary();
+        trial.openClient();
+        Trial.take(BETWEEN_STEPS);
+        swapped.killPrimary();
+        swapped.promoteReplica();
     }
 
     @Override

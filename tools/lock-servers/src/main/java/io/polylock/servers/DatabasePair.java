@@ -37,6 +37,13 @@ public sealed interface DatabasePair extends AutoCloseable permits PostgresPair,
     /** Makes the replica accept writes, after it has applied all that it has received. */
     void promoteReplica();
 
+    /**
+     * Starts the primary again as the synchronous replica of the promoted server. It must have been demoted before it was killed.
+     *
+     * @return the same servers with their new roles
+     */
+    DatabasePair rejoinPrimary();
+
     /** The number of sessions that clients have on the servers that run. */
     int clientSessions();
 

@@ -39,7 +39,8 @@ public final class MySqlPair implements DatabasePair {
         MySqlServer primary = MySqlServer.start("log-bin=log", "server-id=1");
         try {
             int sourcePort = route.applyAsInt(primary.port());
-            return new MySqlPair(primary, MySqlServer.start("server-id=2", "read-only=ON")).synchronise(sourcePort);
+            return new MySqlPair(primary, MySqlServer.start("log-bin=log", "server-id=2", "read-only=ON"))
+                    .synchronise(sourcePort);
         } catch (RuntimeException e) {
             primary.close();
             throw e;
@@ -136,6 +137,13 @@ public final class MySqlPair implements DatabasePair {
                         "SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE '% has read all relay log%'",
                         "1");
         replica.execute("STOP REPLICA; SET GLOBAL read_only = OFF");
+    }
+
+    @Override
+    public DatabasePair rejoinPrimary() {
+        primary.restart();
+        demotePrimary();
+        return new MySqlPair(/* primary= */ replica, /* replica= */ primary).synchronise(replica.port());
     }
 
     @Override

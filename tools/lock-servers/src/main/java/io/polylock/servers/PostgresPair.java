@@ -37,8 +37,8 @@ public final class PostgresPair implements DatabasePair {
         try {
             primary.administer("CREATE ROLE replicator LOGIN REPLICATION");
             // The standby needs no base backup, because both servers begin with a copy of the same directory.
-            PostgresServer standby = PostgresServer.start(PostgresServerOptions.DEFAULTS.with("primary_conninfo=host="
-                    + LocalPort.HOST + " port=" + route.applyAsInt(primary.port()) + " user=replicator"));
+            PostgresServer standby = PostgresServer.start(PostgresServerOptions.DEFAULTS.with(
+                    "primary_conninfo=" + replicationFrom(route.applyAsInt(primary.port()))));
             return new PostgresPair(primary, standby).synchronise();
         } catch (RuntimeException e) {
             primary.close();
@@ -117,6 +117,19 @@ public final class PostgresPair implements DatabasePair {
     @Override
     public void promoteReplica() {
         standby.administer("SELECT pg_promote()");
+    }
+
+    @Override
+    public DatabasePair rejoinPrimary() {
+        primary.restart();
+        primary.administer("ALTER SYSTEM RESET synchronous_standby_names");
+        primary.administer("ALTER SYSTEM SET primary_conninfo = '" + replicationFrom(standby.port()) + "'");
+        primary.administer("SELECT pg_reload_conf()");
+        return new PostgresPair(/* primary= */ standby, /* standby= */ primary).synchronise();
+    }
+
+    private static String replicationFrom(int port) {
+        return "host=" + LocalPort.HOST + " port=" + port + " user=replicator";
     }
 
     @Override

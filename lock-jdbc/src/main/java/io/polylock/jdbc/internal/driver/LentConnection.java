@@ -40,8 +40,8 @@ public final class LentConnection {
 
     /**
      * The connection on which statements run. For Druid it is that of the driver, because the filter "wall" refuses comments and SQL that
-     * it cannot parse. A pool that forbids unwrapping keeps its filters. With several hosts, Connector/J would change the host
-     * between two statements, so they run on its connection to the present one.
+     * it cannot parse. A pool that forbids unwrapping keeps its filters. With several hosts it is Connector/J's connection
+     * to the present one. Its statements still pass through the driver's failover proxy, which may change the host after each of them.
      *
      * <p>Makes a lazy proxy such as Spring's borrow its connection now. A thread that aborts it would otherwise borrow a second one, and
      * the proxy would return only one of the two.
@@ -60,6 +60,11 @@ public final class LentConnection {
         } catch (SQLException | RuntimeException hidden) {
             return lent;
         }
+    }
+
+    /** The connection without the wrappers of its pool, unless the pool hides the driver. */
+    public static Connection ofDriver(Connection lent) {
+        return DriverValue.read(DRIVERS, lent, Connection.class).orElse(lent);
     }
 
     /** The host and port to which the driver has connected. Empty if the pool hides the driver. Sends no request. */

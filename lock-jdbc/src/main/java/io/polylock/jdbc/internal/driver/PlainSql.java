@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
+import io.polylock.internal.support.Causes;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -12,6 +14,9 @@ public final class PlainSql {
 
     /** The SQL states of a missing feature, privilege or setting, of a syntax error, and the general one of MySQL. */
     private static final Pattern NOT_OFFERED = Pattern.compile("(0A|42|55|XX)...|HY000");
+
+    /** MariaDB's driver has replaced a broken connection. */
+    private static final String RECONNECTED = "25S03";
 
     private PlainSql() {}
 
@@ -32,17 +37,26 @@ public final class PlainSql {
         return query(connection, query, row -> row.getBoolean(1)).contains(true);
     }
 
-    /** Runs a query of a check. Returns no row if the server or a proxy rejects it, because a check that cannot run must not cost a lock. */
+    /**
+     * Runs a query of a check. Returns no row if the server or a proxy rejects it, because a check that cannot run must not cost a lock.
+     * It bypasses the pool, which would close the connection at some SQL states.
+     */
     public static <T> List<T> queryIfOffered(Connection connection, String sql, RowMapper<T> reader)
             throws SQLException {
-        try {
-            return query(connection, sql, reader);
-        } catch (SQLException e) {
-            if (connection.isClosed()
-                    || !NOT_OFFERED.matcher(String.valueOf(e.getSQLState())).matches()) {
-                throw e;
+        Connection driver = LentConnection.ofDriver(connection);
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return query(driver, sql, reader);
+            } catch (SQLException e) {
+                if (driver.isClosed() || Causes.of(e).has(IOException.class) || RECONNECTED.equals(e.getSQLState())) {
+                    throw e;
+                }
+                // Any other error, such as a cancellation, counts only if it occurs again.
+                if (attempt > 1
+                        || NOT_OFFERED.matcher(String.valueOf(e.getSQLState())).matches()) {
+                    return List.of();
+                }
             }
-            return List.of();
         }
     }
 }

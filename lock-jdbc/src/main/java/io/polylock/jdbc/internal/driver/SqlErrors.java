@@ -100,7 +100,13 @@ public final class SqlErrors {
 
     public LockBackendException formerPrimary() {
         return notConnected(
-                " leads to the primary: the data source has connected to a former one, which may lack the locks; make that host read-only");
+                " leads to the primary: the data source has connected to a read-only server, or to a former primary that may lack the locks;"
+                        + " open the manager with the URL, and keep only the primary writable");
+    }
+
+    public LockBackendException hostChanged() {
+        return new LockBackendException(
+                Outcome.UNKNOWN, "the driver has moved the connection to another host of " + server + IN_DOUBT);
     }
 
     /** The error for a statement that the server may have applied. */

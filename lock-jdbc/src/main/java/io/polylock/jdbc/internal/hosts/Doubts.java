@@ -17,9 +17,9 @@ final class Doubts {
     private final long chosenNanos;
 
     /** Set until a stall has lasted long enough to count. */
-    private final ExpiringFlag isShort = new ExpiringFlag();
+    private final ExpiringFlag isShort;
 
-    private final ExpiringFlag isStalled = new ExpiringFlag();
+    private final ExpiringFlag isStalled;
 
     @GuardedBy("this")
     private boolean hasLasted;
@@ -29,6 +29,8 @@ final class Doubts {
 
     Doubts(LockClock clock) {
         this.chosenNanos = clock.nanoTime();
+        this.isShort = new ExpiringFlag(clock);
+        this.isStalled = new ExpiringFlag(clock);
     }
 
     /** Ignores a statement that was sent to a former primary. */

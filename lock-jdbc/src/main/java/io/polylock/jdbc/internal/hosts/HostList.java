@@ -5,9 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.net.URLEncoder;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Recognises the URLs with which the driver of an application's pool chooses among several servers. */
 public final class HostList {
@@ -16,26 +21,38 @@ public final class HostList {
     private static final Pattern SEVERAL = Pattern.compile(
             "(?s)jdbc:(?![^/?]*:replication:)[^/?]*(?:\\+srv:.*|//(?:[^/?]*@)?+(?:\\([^()]*\\)|[^/?,(])*+,.*)");
 
+    private static final Pattern ONE =
+            Pattern.compile("(?s)jdbc:(?:postgresql|mysql|mariadb):(?://[^/?,]*)?[^?:,]*(?:\\?.*)?");
+
     private HostList() {}
+
+    /** False also for a mode or a wrapping driver, which may find further hosts by itself. */
+    public static boolean isOneHost(String url) {
+        return ONE.matcher(url).matches();
+    }
 
     public static boolean isIn(String url) {
         return SEVERAL.matcher(url).matches();
     }
 
-    /** The URL for a pool of the backend with the hosts and options of an application's pool. Must not be logged. */
-    public static String urlLike(HikariDataSource pool) {
+    /** The URL for a pool of the backend with the hosts, options and login of an application's pool. Must not be logged. */
+    public static String urlLike(HikariDataSource pool, Map<String, String> login) {
+        Map<Object, Object> properties = new HashMap<>(pool.getDataSourceProperties());
+        properties.putAll(login);
         String database = Objects.requireNonNullElse(pool.getCatalog(), "");
-        StringBuilder url = new StringBuilder(pool.getJdbcUrl()
-                .replaceFirst("^jdbc:mariadb:sequential:", "jdbc:mariadb:")
-                .replaceFirst("^(jdbc:m[a-z]+://[^/?]*)/?(?=\\?|$)", "$1/" + Matcher.quoteReplacement(database)));
-        pool.getDataSourceProperties().forEach((name, value) -> {
-            if (url.indexOf("?" + name + "=") < 0 && url.indexOf("&" + name + "=") < 0) {
-                url.append(url.indexOf("?") < 0 ? '?' : '&')
-                        .append(name)
-                        .append('=')
-                        .append(URLEncoder.encode(value.toString(), UTF_8).replace("+", "%20"));
-            }
-        });
-        return url.toString();
+        String place = pool.getJdbcUrl()
+                .split("\\?", 2)[0]
+                .replaceFirst("^(jdbc:m[a-z]+):(?:sequential|failover|load-?balance):", "$1:")
+                .replaceFirst("^(jdbc:m[a-z]+://[^/]*)/?$", "$1/" + Matcher.quoteReplacement(database));
+        Map<String, String> options = new LinkedHashMap<>();
+        Stream.of(pool.getJdbcUrl().replaceFirst("^[^?]*\\??", "").split("&", -1))
+                .filter(option -> !option.isEmpty())
+                .forEach(option -> options.put(option.split("=", 2)[0], option));
+        // Only Connector/J prefers a property to an option of the URL.
+        BiConsumer<String, String> add = place.startsWith("jdbc:mysql:") ? options::put : options::putIfAbsent;
+        properties.forEach((name, value) -> add.accept(
+                name.toString(),
+                name + "=" + URLEncoder.encode(value.toString(), UTF_8).replace("+", "%20")));
+        return place + "?" + String.join("&", options.values());
     }
 }

@@ -5,25 +5,27 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.hosts.Node.Role;
-import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import java.util.WeakHashMap;
 
 /**
  * Checks the hosts of the connections that an application's data source lends. The driver chooses them, and this class never connects.
- * A server is asked about itself once a minute, and whenever the host differs from that of the locks. Thread-safe.
+ * Each session asks its server at its first use, once a minute, and after a change among the hosts. Thread-safe.
  *
  * <ol>
  *   <li>The nodes of one cluster, and several ways to one server, are all used.
- *   <li>The locks follow the data source to another writable server, unless that is a former primary: it has an earlier timeline, or the
- *       locks have left it and it was not read-only since its start.
- *   <li>They return to such a server if the present one is read-only. Without timelines they also return, with a warning, after the data
- *       source has lent no other connection for 30 s.
+ *   <li>The locks follow the data source to another writable server, unless something shows that it may lack them.
+ *   <li>They follow it even there, with a warning, once the data source has lent no connection to the primary for some time. That server
+ *       may be the only one that can write.
  *   <li>If the data source alternates between two servers that have stayed writable, nothing is granted.
  * </ol>
  */
@@ -31,125 +33,180 @@ public final class LentHosts {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
-    private record Server(String host, Node node) {}
+    /** Such a server is almost always a former primary, so an operator gets time to stop it. A major upgrade resets the timeline too. */
+    private static final Duration WAIT_FOR_EARLIER_TIMELINE = Duration.ofMinutes(5);
 
-    private record Suspect(Server server, Deadline trustedFrom) {}
+    /** What a host has reported, and when. */
+    private record Server(String host, Node node, long seenNanos) {}
 
-    private volatile boolean hasSeenPrimary;
+    private final LockClock clock;
 
-    /** The hosts that need no question until these times. */
-    private final Map<String, Deadline> trusted = new ConcurrentHashMap<>();
+    /** The last accepted answer of each session. */
+    private final Map<Object, Server> trusted = Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** What the other hosts were when the locks left them, or when they were last read-only. */
+    /** What the other hosts were when the locks left them, when they were last read-only, or else when they were first rejected. */
     @GuardedBy("this")
     private final Map<String, Node> others = new HashMap<>();
 
     @GuardedBy("this")
     private Optional<Server> primary = Optional.empty();
 
-    /** The former primary that the data source has lent since the last connection to the primary. */
+    /** The first writable server that was rejected since the primary was last seen writable. */
     @GuardedBy("this")
-    private Optional<Suspect> suspect = Optional.empty();
+    private Optional<Server> rejected = Optional.empty();
 
+    /** The hosts that were rejected between two connections to the writable primary. */
     @GuardedBy("this")
-    private Optional<Suspect> rival = Optional.empty();
+    private final Set<String> writableBesidePrimary = new HashSet<>();
+
+    /** One of these that has not restarted either, so that other managers may use it. */
+    @GuardedBy("this")
+    private Optional<Server> secondPrimary = Optional.empty();
+
+    public LentHosts(LockClock clock) {
+        this.clock = clock;
+    }
 
     /**
-     * Returns false for a connection to a former primary. One to a read-only server passes, because its statement fails by itself.
+     * Returns false for a connection to a server that may lack the locks. A primary that has become read-only passes, because the error
+     * of its statement tells the cause.
      *
-     * @throws SQLException if the connection is broken, or if there are two writable hosts
+     * @param session the same object for each loan of one connection
+     * @throws SQLException if the connection is broken, if two hosts are writable, or if the clocks of a cluster differ
      */
-    public boolean accepts(String host, SqlSupplier<Node> server) throws SQLException {
-        Deadline nextCheck = trusted.get(host);
-        return (nextCheck != null && !nextCheck.hasPassed()) || decide(new Server(host, server.get()));
+    public boolean accepts(Object session, String host, SqlSupplier<Node> server) throws SQLException {
+        Server last = trusted.get(session);
+        return (last != null && last.host.equals(host) && !isOlder(last, CHECK_INTERVAL))
+                || decide(session, new Server(host, server.get(), clock.nanoTime()));
     }
 
-    public boolean hasSeenPrimary() {
-        return hasSeenPrimary;
-    }
-
-    /** Lets the next connection ask its server. */
+    /** Lets each session ask its server again. */
     public void distrust() {
         trusted.clear();
     }
 
-    private synchronized boolean decide(Server lent) throws SQLException {
-        Server current = primary.orElse(lent);
-        boolean isCurrent = lent.host.equals(current.host);
-        if (lent.node.role() != Role.PRIMARY) {
-            others.put(lent.host, lent.node);
-            rival = rival.filter(known -> !isCurrent && !known.server.host.equals(lent.host));
-            primary = Optional.of(isCurrent ? lent : current);
-            return true;
+    private synchronized boolean decide(Object session, Server lent) throws SQLException {
+        if (lent.node.role() == Role.FOLLOWER) {
+            return acceptsFollower(lent);
         }
-        boolean hasLocks = isCurrent || lent.node.sharesDataWith(current.node);
+        Server current = primary.orElse(lent);
+        boolean hasLocks = hasLocks(lent, current);
         if (hasLocks) {
-            suspect.map(Suspect::server)
-                    .filter(other -> hasStayedWritable(other, lent))
-                    .ifPresent(this::addRival);
-            suspect = Optional.empty();
-        } else if (current.node.role() == Role.PRIMARY
-                && isFormerPrimary(lent, current)
-                && !isTrustedAgain(lent, current)) {
-            distrust();
-            requireNoRival(current);
+            requireEqualClocks(lent, current);
+            rejected.ifPresent(other -> noteBothWritable(other, lent));
+            rejected = Optional.empty();
+        }
+        requireOnePrimary(current);
+        if (!hasLocks && !follows(lent, current)) {
             return false;
         }
-        requireNoRival(current);
-        if (!hasLocks) {
-            leave(current, lent);
+        if (!lent.host.equals(current.host)) {
+            others.put(current.host, current.node);
         }
         primary = Optional.of(lent);
-        hasSeenPrimary = true;
-        trusted.put(lent.host, Deadline.in(CHECK_INTERVAL));
+        trusted.put(session, lent);
         return true;
     }
 
-    private synchronized boolean isFormerPrimary(Server lent, Server current) {
-        if (lent.node.timeline() != current.node.timeline()) {
-            return lent.node.timeline() < current.node.timeline();
+    private synchronized boolean acceptsFollower(Server lent) {
+        boolean isDemoted =
+                primary.filter(current -> current.host.equals(lent.host)).isPresent();
+        others.put(lent.host, lent.node);
+        writableBesidePrimary.remove(lent.host);
+        rejected = rejected.filter(other -> !other.host.equals(lent.host));
+        secondPrimary = secondPrimary.filter(other -> !isDemoted && !other.host.equals(lent.host));
+        if (isDemoted) {
+            primary = Optional.of(lent);
         }
-        Node last = others.get(lent.host);
-        return last != null && (last.role() == Role.PRIMARY || !last.hasSameStartAs(lent.node));
+        return lent.node.sharesDataWith(primary.orElse(lent).node);
     }
 
-    private synchronized boolean isTrustedAgain(Server lent, Server current) {
-        suspect = suspect.or(() -> Optional.of(new Suspect(lent, Deadline.in(Succession.USUAL_TTL))));
-        return lent.node.timeline() == current.node.timeline()
-                && suspect.orElseThrow().trustedFrom.hasPassed();
-    }
-
-    private synchronized boolean hasStayedWritable(Server other, Server current) {
-        Node last = others.get(other.host);
-        return last != null
-                && last.role() == Role.PRIMARY
-                && last.hasSameStartAs(other.node)
-                && other.node.timeline() == current.node.timeline();
-    }
-
-    private synchronized void addRival(Server other) {
-        rival = Optional.of(new Suspect(other, Deadline.in(CHECK_INTERVAL)));
-    }
-
-    private synchronized void requireNoRival(Server current) throws SQLException {
-        rival = rival.filter(known -> !known.trustedFrom.hasPassed());
-        if (rival.isPresent()) {
-            throw SinglePrimary.twoWritableHosts(current.host, rival.get().server.host);
+    private synchronized boolean hasLocks(Server lent, Server current) {
+        if (lent.node.role() == Role.DETACHED) {
+            return primary.isPresent() && current.node.role() == Role.DETACHED && lent.host.equals(current.host);
         }
+        if (lent.host.equals(current.host)) {
+            return lent.node.cluster().isPresent() || current.node.cluster().isEmpty();
+        }
+        // A node that keeps a membership which the primary does not have belongs to another part of a split cluster.
+        String membership = lent.node.membership();
+        boolean isSplitOff = !membership.equals(current.node.membership())
+                && membership.equals(
+                        others.getOrDefault(lent.host, current.node).membership());
+        return lent.node.sharesDataWith(current.node) && !isSplitOff;
     }
 
-    private synchronized void leave(Server former, Server next) {
-        String move = "the locks follow the data source from the host " + former.host + " to " + next.host;
-        if (former.node.role() == Role.PRIMARY && isFormerPrimary(next, former)) {
+    /** Whether the locks move to a writable server that does not share its data with the primary. */
+    private synchronized boolean follows(Server lent, Server current) {
+        distrust();
+        String move = "the locks follow the data source from the host " + current.host + " to " + lent.host;
+        if (mayBePromoted(lent, current)) {
+            SafeLog.log(Level.INFO, move);
+        } else if (rejected.filter(first -> isOlder(first, waitFor(lent.node, current.node)))
+                .isPresent()) {
             SafeLog.log(
                     Level.WARNING,
                     move
                             + ", which may lack them; let each server start read-only, and keep only the primary writable");
         } else {
-            SafeLog.log(Level.INFO, move);
+            rejected = rejected.or(() -> Optional.of(lent));
+            others.putIfAbsent(lent.host, lent.node);
+            return false;
         }
-        others.put(former.host, former.node);
-        suspect = Optional.empty();
-        distrust();
+        rejected = Optional.empty();
+        writableBesidePrimary.clear();
+        return true;
+    }
+
+    private synchronized boolean mayBePromoted(Server lent, Server current) {
+        if (lent.node.role() == Role.DETACHED || current.node.cluster().isPresent()) {
+            return false;
+        }
+        if (current.node.role() == Role.FOLLOWER) {
+            return !writableBesidePrimary.contains(lent.host);
+        }
+        if (lent.node.timeline() != current.node.timeline()) {
+            return lent.node.timeline() > current.node.timeline();
+        }
+        Node last = others.get(lent.host);
+        // A driver hides a replica until the primary fails, so without timelines each ordinary failover leads to an
+        // unknown host.
+        return last == null
+                ? lent.node.timeline() == 0
+                : last.role() == Role.FOLLOWER && last.hasSameStartAs(lent.node);
+    }
+
+    private static Duration waitFor(Node lent, Node current) {
+        return lent.timeline() < current.timeline() ? WAIT_FOR_EARLIER_TIMELINE : Succession.USUAL_TTL;
+    }
+
+    private synchronized void noteBothWritable(Server other, Server current) {
+        writableBesidePrimary.add(other.host);
+        Node last = others.getOrDefault(other.host, other.node);
+        if (last.role() == Role.PRIMARY
+                && last.hasSameStartAs(other.node)
+                && other.node.timeline() == current.node.timeline()
+                && current.node.cluster().isEmpty()) {
+            secondPrimary = Optional.of(new Server(other.host, other.node, current.seenNanos));
+        }
+    }
+
+    private synchronized void requireOnePrimary(Server current) throws SQLException {
+        secondPrimary = secondPrimary.filter(other -> !isOlder(other, CHECK_INTERVAL));
+        if (secondPrimary.isPresent()) {
+            throw SinglePrimary.twoWritableHosts(current.host, secondPrimary.get().host);
+        }
+    }
+
+    /** Ignores an old reading, because the clock may have been corrected since. */
+    private void requireEqualClocks(Server lent, Server current) throws SQLException {
+        if (!lent.host.equals(current.host) && lent.node.cluster().isPresent() && !isOlder(current, CHECK_INTERVAL)) {
+            SinglePrimary.requireClockNotAhead(lent.host, lent.node, current.host, current.node);
+            SinglePrimary.requireClockNotAhead(current.host, current.node, lent.host, lent.node);
+        }
+    }
+
+    private boolean isOlder(Server answer, Duration age) {
+        return clock.nanoTime() - answer.seenNanos >= age.toNanos();
     }
 }

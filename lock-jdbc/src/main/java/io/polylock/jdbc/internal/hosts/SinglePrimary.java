@@ -44,7 +44,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(250);
 
     private final Hosts hosts;
-    private final ExpiringFlag hasReported = new ExpiringFlag();
+    private final ExpiringFlag hasReported;
 
     @GuardedBy("this")
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
@@ -55,6 +55,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
 
     public SinglePrimary(Hosts hosts) {
         this.hosts = hosts;
+        this.hasReported = new ExpiringFlag(hosts.threads().clock());
         this.doubts = new Doubts(hosts.threads().clock());
     }
 
@@ -155,8 +156,9 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         if (!current.writableWithOtherData(survey).isEmpty() && hasReported.trySetFor(Duration.ofMinutes(1))) {
             SafeLog.log(
                     Level.WARNING,
-                    "the manager does not move to " + current.writableWithOtherData(survey) + ", which may lack the locks of "
-                            + current.host() + "; restart the application if that host is the primary");
+                    "the manager does not move to " + current.writableWithOtherData(survey)
+                            + ", which may lack the locks of " + current.host()
+                            + "; restart the application if that host is the primary");
         }
     }
 
@@ -170,7 +172,8 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
                 requireAgreement(one, other, survey);
             }
         }
-        Succession next = new Succession(candidates.get(0), hosts.names(), survey);
+        Succession next = new Succession(
+                candidates.get(0), hosts.names(), survey, hosts.threads().clock());
         primary.ifPresent(former ->
                 SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
         boolean isSameData = primary.filter(former -> former.peers(survey).contains(next.host()))
@@ -190,7 +193,11 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
                 || !survey.node(one).membership().equals(survey.node(other).membership())) {
             throw twoWritableHosts(one, other);
         }
-        Duration lead = survey.node(one).clock().leadOver(survey.node(other).clock());
+        requireClockNotAhead(one, survey.node(one), other, survey.node(other));
+    }
+
+    static void requireClockNotAhead(String one, Node ofOne, String other, Node ofOther) throws SQLException {
+        Duration lead = ofOne.clock().leadOver(ofOther.clock());
         if (lead.compareTo(CLOCK_TOLERANCE) > 0) {
             throw SqlErrors.unsafeSetup("has a host " + one + " whose clock is " + lead.toMillis() + " ms ahead of "
                     + other + ", so it would end leases early; synchronise the clocks");

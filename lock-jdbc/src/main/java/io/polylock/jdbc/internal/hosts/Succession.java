@@ -2,10 +2,11 @@
 package io.polylock.jdbc.internal.hosts;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.jdbc.internal.hosts.Hosts.Survey;
 import io.polylock.jdbc.internal.hosts.Node.Role;
-import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,15 +52,16 @@ final class Succession {
     @GuardedBy("this")
     private Node onlyWritable;
 
-    /** The time from which a host that was writable beside the primary may succeed it after a demotion. */
-    @GuardedBy("this")
-    private Deadline endOfLeases = Deadline.in(USUAL_TTL);
+    /** Set while leases of the primary may still run. A host that was writable beside it may lack them, and cannot succeed it yet. */
+    private final ExpiringFlag hasLeases;
 
     /** The primary when the other hosts were last asked. */
     @GuardedBy("this")
     private Node compared;
 
-    Succession(String host, List<String> hosts, Survey survey) {
+    Succession(String host, List<String> hosts, Survey survey, LockClock clock) {
+        this.hasLeases = new ExpiringFlag(clock);
+        hasLeases.setFor(USUAL_TTL);
         this.host = host;
         this.primary = survey.node(host);
         this.onlyWritable = primary;
@@ -90,7 +92,7 @@ final class Succession {
         }
         if (now.role() == Role.PRIMARY) {
             primary = now;
-            endOfLeases = Deadline.in(USUAL_TTL);
+            hasLeases.setFor(USUAL_TTL);
         }
         return now.role();
     }
@@ -124,7 +126,8 @@ final class Succession {
             }
         });
         compared = primary;
-        if (survey.nodes().keySet().containsAll(others) && writableWithOtherData(survey).isEmpty()) {
+        if (survey.nodes().keySet().containsAll(others)
+                && writableWithOtherData(survey).isEmpty()) {
             onlyWritable = primary;
         }
     }
@@ -151,7 +154,8 @@ final class Succession {
     /** Returns a promoted host if the primary has restarted, and so may be a former primary. Both are writable then. */
     synchronized Optional<String> promotedDuringRestart(Survey survey) {
         if (hasRestarted()) {
-            promotedDuringRestart = promotedDuringRestart.or(() -> promoted(survey).stream().findFirst());
+            promotedDuringRestart =
+                    promotedDuringRestart.or(() -> promoted(survey).stream().findFirst());
         }
         return promotedDuringRestart;
     }
@@ -179,7 +183,7 @@ final class Succession {
     private synchronized boolean wasPromoted(String other, Survey survey) {
         Node node = survey.node(other);
         boolean isSwitchover =
-                survey.has(host, Role.FOLLOWER) && (!writableBesidePrimary.contains(other) || endOfLeases.hasPassed());
+                survey.has(host, Role.FOLLOWER) && (!writableBesidePrimary.contains(other) || !hasLeases.isSet());
         return isSwitchover
                 || node.timeline() > primary.timeline()
                 || Optional.ofNullable(followers.get(other))

@@ -11,7 +11,6 @@ import io.polylock.jdbc.internal.mysql.sql.BoundSql;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
 import io.polylock.jdbc.internal.mysql.sql.ReadStatements;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.pool.PoolState;
 import io.polylock.jdbc.internal.table.BatchStatements;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
@@ -44,15 +43,12 @@ final class MySqlBatchRenewal implements BatchStatements {
     private final TimedStatements timed;
     private final OperationExecutor executor;
     private final SqlErrors errors;
-    private final PoolState pool;
 
-    MySqlBatchRenewal(
-            MySqlTable table, TimedStatements timed, OperationExecutor executor, SqlErrors errors, PoolState pool) {
+    MySqlBatchRenewal(MySqlTable table, TimedStatements timed, OperationExecutor executor, SqlErrors errors) {
         this.table = table;
         this.timed = timed;
         this.executor = executor;
         this.errors = errors;
-        this.pool = pool;
     }
 
     @Override
@@ -76,7 +72,9 @@ final class MySqlBatchRenewal implements BatchStatements {
     /** The own pool's sessions end a wait by themselves. A cancel request would also fail a statement that only waits for a replica. */
     private Deadline rowWaitEnd(Deadline deadline) {
         Deadline share = deadline.share(WAIT_PARTS, Duration.ZERO);
-        return pool.isOwn() && share.remainingNanos() > MySqlSession.LOCK_WAIT.toNanos() ? deadline : share;
+        return executor.source().pool().isOwn() && share.remainingNanos() > MySqlSession.LOCK_WAIT.toNanos()
+                ? deadline
+                : share;
     }
 
     /**

@@ -2,7 +2,6 @@
 package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.TableSettings;
@@ -24,8 +23,7 @@ public final class MySqlDatabase {
      *
      * @param server the description of the server in messages
      */
-    public static DatabaseParts parts(
-            ConnectionSource connections, OperationExecutor executor, TableSettings settings, String server) {
+    public static DatabaseParts parts(OperationExecutor executor, TableSettings settings, String server) {
         MySqlErrors errors = new MySqlErrors(settings.table(), server);
         TimedStatements timed = new TimedStatements(errors.general(), executor.threads());
         MySqlTable table = new MySqlTable(settings.table(), timed, errors.general());
@@ -34,7 +32,7 @@ public final class MySqlDatabase {
                 table, timed, signals::interestIn, settings.retention().duration());
         var leases = new MySqlLeases(table, timed, errors, signals);
         var readers = new MySqlReaders(table, timed, leases, shared);
-        var batches = new MySqlBatchRenewal(table, timed, executor, errors.general(), connections.pool());
+        var batches = new MySqlBatchRenewal(table, timed, executor, errors.general());
         return new DatabaseParts(
                 new MySqlDialect(errors, table, timed, executor.threads().clock()),
                 errors.general(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.mysql;
 
+import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.hosts.Node;
@@ -91,7 +92,8 @@ final class MySqlNode {
     /** The table of members would need a right. */
     private static boolean hasMajority(Connection connection) throws SQLException {
         try {
-            PlainSql.execute(connection, "SELECT group_replication_get_communication_protocol()");
+            PlainSql.execute(
+                    LentConnection.ofDriver(connection), "SELECT group_replication_get_communication_protocol()");
             return true;
         } catch (SQLException e) {
             if (connection.isClosed()) {

@@ -2,7 +2,6 @@
 package io.polylock.jdbc.internal.operation;
 
 import io.polylock.internal.support.SafeLog;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
@@ -40,7 +39,7 @@ final class AbandonedStatements {
     private final ConnectionTemplate connections;
     private final DialectSource dialects;
     private final BackendThreads threads;
-    private final ConnectionSource source;
+    private final ConnectionChoice choice;
     private final Collection<Kept> unchecked = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
     private final AtomicInteger checks = new AtomicInteger();
@@ -68,11 +67,12 @@ final class AbandonedStatements {
 
     private record Kept(Statement statement, Runnable giveBack) {}
 
-    AbandonedStatements(ConnectionTemplate connections, DialectSource dialects, ConnectionSource source) {
-        this.source = source;
+    AbandonedStatements(
+            ConnectionTemplate connections, DialectSource dialects, ConnectionChoice choice, BackendThreads threads) {
+        this.choice = choice;
         this.connections = connections;
         this.dialects = dialects;
-        this.threads = source.threads();
+        this.threads = threads;
         this.checkers = threads.pool("abandoned");
     }
 
@@ -120,9 +120,10 @@ final class AbandonedStatements {
         try {
             boolean wasStalled = !stalled.isEmpty();
             stalled = checkInTime(all);
-            stalled.forEach(kept -> source.onNoAnswer().accept(kept.statement.earliestNanos));
+            stalled.forEach(kept -> choice.current().onNoAnswer().accept(kept.statement.earliestNanos));
             if (wasStalled && stalled.isEmpty()) {
-                source.pool().replaceConnections(); // the check may have reached a new primary, and the others have not
+                // the check may have reached a new primary, and the other connections have not
+                choice.current().pool().replaceConnections();
             }
         } catch (RuntimeException e) {
             SafeLog.log(Level.DEBUG, "the server did not tell whether it still runs abandoned statements", e);

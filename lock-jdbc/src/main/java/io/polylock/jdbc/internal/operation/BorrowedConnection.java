@@ -25,6 +25,7 @@ public final class BorrowedConnection {
     private Optional<ConnectionPermit> abandonedStatement = Optional.empty();
     private volatile boolean broken;
     private boolean outdated;
+    private Optional<String> host = Optional.empty();
 
     /** Settings that {@link #prepare} changes. */
     private record Settings(boolean autoCommit, int networkTimeout) {}
@@ -36,6 +37,22 @@ public final class BorrowedConnection {
 
     public Connection connection() {
         return connection;
+    }
+
+    /** The connection as the pool has lent it. */
+    Connection lent() {
+        return lent;
+    }
+
+    /** The host and port at the first call of this method. An empty text if the pool hides the driver. */
+    String host() {
+        host = host.or(() -> LentConnection.host(lent));
+        return host.orElse("");
+    }
+
+    /** Whether the driver has left that {@link #host}. */
+    boolean hasChangedHost() {
+        return LentConnection.host(lent).filter(now -> !now.equals(host())).isPresent();
     }
 
     /** Makes each statement its own transaction, and limits the wait for an answer. */

@@ -3,21 +3,15 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.SqlErrors;
-import io.polylock.jdbc.internal.driver.TimedConnection;
-import io.polylock.jdbc.internal.hosts.LentHosts;
-import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;
-import io.polylock.jdbc.internal.pool.SparePool;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
@@ -36,8 +30,7 @@ import java.util.function.Predicate;
  *   <li>If an idle connection of the backend's own pool does not answer within 1 s, for example because a firewall has dropped it, all
  *       connections are replaced and the operation continues. An application's HikariCP pool replaces its connections too.
  *   <li>A connection to a read-only server is closed. The backend's own pool replaces the others, as it does after a statement got no
- *       answer for 1 s. In an application's pool only a {@link PrimarySearch} closes them, and those to a former primary ({@link LentHosts}).
- *       If it finds nothing, a {@link SparePool} may take over.
+ *       answer for 1 s. In an application's pool only a {@link PrimarySearch} closes them, and those that the {@link ConnectionChoice} rejects.
  * </ol>
  */
 final class ConnectionTemplate {
@@ -61,24 +54,18 @@ final class ConnectionTemplate {
     /** Lower than the limit for broken connections, because the application could still use these. */
     private static final int MOST_OPEN_TRANSACTIONS = 16;
 
-    private final ConnectionSource source;
-    private final PoolState pool;
+    private final ConnectionChoice choice;
     private final BackendThreads threads;
     private final DialectSource dialects;
     private final ExpiringFlag validating = new ExpiringFlag();
-    private final PrimarySearch primarySearch = new PrimarySearch();
 
-    private final LentHosts lentHosts = new LentHosts();
-    private final SparePool sparePool;
-    private volatile boolean hasStartedOnReplica;
-    private volatile Optional<ConnectionTemplate> onSparePool = Optional.empty();
+    /** A connection and its source, which the choice may give up while the connection is in use. */
+    private record Loan(ConnectionSource source, BorrowedConnection borrowed) {}
 
-    ConnectionTemplate(ConnectionSource source, DialectSource dialects) {
-        this.source = source;
-        this.pool = source.pool();
-        this.threads = source.threads();
+    ConnectionTemplate(ConnectionChoice choice, BackendThreads threads, DialectSource dialects) {
+        this.choice = choice;
+        this.threads = threads;
         this.dialects = dialects;
-        this.sparePool = new SparePool(source);
     }
 
     /**
@@ -86,18 +73,18 @@ final class ConnectionTemplate {
      * nothing, if the thread might block past the deadline.
      */
     <T> Optional<T> runOnCaller(PendingOperation<T> pending) {
-        Optional<BorrowedConnection> idle = borrowIdle(pending.deadline());
+        Optional<Loan> idle = borrowIdle(pending.deadline());
         if (idle.isEmpty()) {
             return Optional.empty();
         }
-        BorrowedConnection borrowed = idle.get();
+        BorrowedConnection borrowed = idle.get().borrowed;
         Optional<T> result;
         try {
             // the timeout of the socket limits each wait for data, and an operation may need several
             Optional<Scheduled> timeout =
                     threads.atDeadline(pending.deadline().plus(OperationExecutor.ANSWER_GRACE), () -> abort(pending));
             try {
-                result = use(borrowed, pending);
+                result = use(idle.get(), pending);
             } finally {
                 timeout.ifPresent(Scheduled::cancel);
             }
@@ -131,37 +118,25 @@ final class ConnectionTemplate {
      * @param closesConnection tells by the result whether the connection must not be used again
      */
     <T> T runOnWorker(PendingOperation<T> pending, Predicate<T> closesConnection) {
-        Optional<Deadline> search = Optional.empty();
-        while (onSparePool.isEmpty()) {
-            BorrowedConnection borrowed = borrow(pending.deadline());
+        ConnectionChoice.Search search = choice.newSearch();
+        while (true) {
+            Loan loan = borrow(pending.deadline());
+            BorrowedConnection borrowed = loan.borrowed;
             try {
-                Optional<T> result = use(borrowed, pending);
+                Optional<T> result = use(loan, pending);
                 if (result.isPresent()) {
                     if (closesConnection.test(result.get())) {
                         borrowed.markBroken();
                     }
-                    search.ifPresent(ended -> primarySearch.found());
+                    search.succeed();
                     return result.get();
                 }
             } catch (LockBackendException e) {
-                if (pool.isOwn() || !borrowed.isOutdated() || e.outcome() != Outcome.NOT_APPLIED) {
+                if (loan.source.pool().isOwn() || !borrowed.isOutdated() || e.outcome() != Outcome.NOT_APPLIED) {
                     throw e;
                 }
                 pending.requeue();
-                if (movesToSparePool(pending.deadline())) {
-                    borrowed.keepOutdated();
-                    break;
-                }
-                search = search.or(() -> primarySearch.start(pending.deadline()));
-                if (search.isEmpty()) {
-                    borrowed.keepOutdated();
-                    throw e;
-                }
-                boolean sawNewConnection = pending.discards().add(Discards.Reason.READ_ONLY) > pool.concurrency();
-                if (sawNewConnection || search.get().hasPassed()) {
-                    if (sawNewConnection || primarySearch.isRepeated()) {
-                        trySparePool();
-                    }
+                if (!search.continuesAfter(borrowed, pending)) {
                     throw e;
                 }
             } finally {
@@ -169,34 +144,6 @@ final class ConnectionTemplate {
                 borrowed.giveBack();
             }
         }
-        return onSparePool.orElseThrow().runOnWorker(pending, closesConnection);
-    }
-
-    /** A pool that starts on a replica is no outage, so its first requests wait for the spare pool instead of failing. */
-    private boolean movesToSparePool(Deadline deadline) {
-        if (!lentHosts.hasSeenPrimary() && !sparePool.hasTried()) {
-            hasStartedOnReplica = true;
-            trySparePool();
-        }
-        if (hasStartedOnReplica) {
-            sparePool.awaitFirstAttempt(deadline.minus(Duration.ofNanos(deadline.remainingNanos() / 8)));
-        }
-        return onSparePool.isPresent();
-    }
-
-    private void trySparePool() {
-        sparePool.tryOpen(
-                this::isOnPrimary, spare -> onSparePool = Optional.of(new ConnectionTemplate(spare, dialects)));
-    }
-
-    private boolean isOnPrimary(Connection connection) throws SQLException {
-        Node node = dialects.of(connection).node(connection, threads.clock());
-        return node.role() == Node.Role.PRIMARY
-                && lentHosts.accepts(LentConnection.host(connection).orElseThrow(), () -> node);
-    }
-
-    void close() {
-        sparePool.close();
     }
 
     /** Breaks the connection of an operation whose deadline has passed, so that its thread returns. */
@@ -210,31 +157,36 @@ final class ConnectionTemplate {
         validating.setFor(VALIDATION_PERIOD);
     }
 
-    private Optional<BorrowedConnection> borrowIdle(Deadline deadline) {
-        if (!pool.canServeCaller() || deadline.remainingMillis() < MAXIMUM_BORROW_MILLIS) {
+    private Optional<Loan> borrowIdle(Deadline deadline) {
+        ConnectionSource source = choice.next();
+        if (!source.pool().canServeCaller() || deadline.remainingMillis() < MAXIMUM_BORROW_MILLIS) {
             return Optional.empty();
         }
         try {
-            return Optional.of(borrowOnce());
+            return Optional.of(borrowOnce(source));
         } catch (SQLException e) {
             return Optional.empty(); // the worker thread reports the cause
         }
     }
 
-    private BorrowedConnection borrow(Deadline deadline) {
+    private Loan borrow(Deadline deadline) {
         Deadline patience = deadline.within(CONNECT_PATIENCE);
         while (true) {
-            if (pool.isClosed()) {
+            ConnectionSource source = choice.next();
+            PoolState pool = source.pool();
+            if (pool.isClosed() && source.equals(choice.current())) {
                 throw errors().dataSourceClosed();
             }
             try {
-                return borrowOnce();
-            } catch (SQLTransientConnectionException e) {
-                if (deadline.hasPassed() || !pool.isConnecting(patience)) {
-                    throw noConnection(e);
-                }
+                return borrowOnce(source);
             } catch (SQLException | RuntimeException e) {
-                throw noConnection(e);
+                choice.reportNoConnection();
+                boolean mayConnect = e instanceof SQLTransientConnectionException
+                        && !deadline.hasPassed()
+                        && pool.isConnecting(patience);
+                if (!mayConnect && source.equals(choice.current())) {
+                    throw noConnection(pool, e);
+                }
             }
         }
     }
@@ -243,14 +195,16 @@ final class ConnectionTemplate {
      * The pool of this backend fails as late as its validation only if an idle connection did not answer. A firewall has then probably
      * dropped the others too, and validating each would take longer than a request may.
      */
-    private BorrowedConnection borrowOnce() throws SQLException {
+    private Loan borrowOnce(ConnectionSource source) throws SQLException {
+        PoolState pool = source.pool();
         Deadline validation = Deadline.in(Duration.ofMillis(ConnectionSource.VALIDATION_TIMEOUT_MILLIS));
         AtomicBoolean returned = new AtomicBoolean();
         Optional<Scheduled> watch = pool.isOwn()
                 ? Optional.empty()
                 : threads.atDeadline(validation, () -> replaceSilentConnectionsUnless(returned));
         try {
-            return new BorrowedConnection(source.forOperations().getConnection());
+            return new Loan(
+                    source, new BorrowedConnection(source.forOperations().getConnection()));
         } catch (SQLTransientConnectionException e) {
             if (validation.hasPassed()) {
                 pool.replaceConnections();
@@ -266,12 +220,12 @@ final class ConnectionTemplate {
     private void replaceSilentConnectionsUnless(AtomicBoolean returned) {
         threads.after(SECOND_LOOK, () -> {
             if (!returned.get()) {
-                pool.replaceSilentConnections(threads);
+                choice.current().pool().replaceSilentConnections(threads);
             }
         });
     }
 
-    private LockBackendException noConnection(Exception failure) {
+    private LockBackendException noConnection(PoolState pool, Exception failure) {
 
         return pool.isClosed()
                 ? errors().dataSourceClosed()
@@ -280,12 +234,13 @@ final class ConnectionTemplate {
     }
 
     /** Returns empty, and has sent nothing, if the connection is broken or in a transaction, so that another one is needed. */
-    private <T> Optional<T> use(BorrowedConnection borrowed, PendingOperation<T> pending) {
+    private <T> Optional<T> use(Loan loan, PendingOperation<T> pending) {
+        BorrowedConnection borrowed = loan.borrowed;
         if (!pending.use(borrowed) || pending.deadline().hasPassed()) {
             throw errors().deadlinePassed();
         }
         try {
-            return isUsable(borrowed, pending) ? Optional.of(execute(borrowed, pending)) : Optional.empty();
+            return isUsable(loan, pending) ? Optional.of(execute(loan, pending)) : Optional.empty();
         } catch (LockBackendException e) {
             throw e;
         } catch (RuntimeException | Error e) {
@@ -295,30 +250,31 @@ final class ConnectionTemplate {
         }
     }
 
-    private boolean isUsable(BorrowedConnection borrowed, PendingOperation<?> pending) {
+    private boolean isUsable(Loan loan, PendingOperation<?> pending) {
+        BorrowedConnection borrowed = loan.borrowed;
+        PoolState pool = loan.source.pool();
         try {
 
             Dialect dialect = dialects.of(borrowed.connection());
             if (!borrowed.makeIdle(dialect)) {
                 int most = Math.min(MOST_OPEN_TRANSACTIONS, pool.concurrency());
-                if (closesTooMany(pending, Discards.Reason.IN_TRANSACTION, most)) {
+                if (closesTooMany(pool, pending, Discards.Reason.IN_TRANSACTION, most)) {
                     throw errors().onlyOpenTransactions(most + 1);
                 }
                 return false;
             }
             borrowed.prepare(pending.deadline());
             if (!validating.isSet() || borrowed.isAlive(dialect, pending.deadline())) {
-                if (isOnRightHost(borrowed, dialect, pending.deadline())) {
-                    return true;
-                }
-                borrowed.markOutdated();
-                throw errors().formerPrimary();
+                return choice.accepts(loan.source, borrowed, pending.deadline());
             }
-            if (closesTooMany(pending, Discards.Reason.BROKEN, pool.concurrency())) {
+            if (closesTooMany(pool, pending, Discards.Reason.BROKEN, pool.concurrency())) {
                 throw errors().notConnected(" worked");
             }
             return false;
         } catch (SQLException e) {
+            if (!loan.source.equals(choice.current())) {
+                return false;
+            }
             if (!SqlErrors.isUnsafeSetup(e)) {
                 borrowed.markBroken();
                 validateConnections();
@@ -327,45 +283,37 @@ final class ConnectionTemplate {
         }
     }
 
-    /** The own pool needs no check, because it chooses the host of each connection. */
-    private boolean isOnRightHost(BorrowedConnection borrowed, Dialect dialect, Deadline deadline) throws SQLException {
-        Connection connection = borrowed.connection();
-        Optional<String> host = pool.isOwn() ? Optional.empty() : LentConnection.host(connection);
-        return host.isEmpty()
-                || lentHosts.accepts(host.get(), () -> {
-                    Node node = dialect.node(connection, threads.clock());
-                    new TimedConnection(connection, deadline).limitWait();
-                    return node;
-                });
-    }
-
-    private boolean closesTooMany(PendingOperation<?> pending, Discards.Reason reason, int most) {
+    private static boolean closesTooMany(
+            PoolState pool, PendingOperation<?> pending, Discards.Reason reason, int most) {
         return !pool.isOwn() && pending.discards().add(reason) > most;
     }
 
-    private <T> T execute(BorrowedConnection borrowed, PendingOperation<T> pending) {
+    private <T> T execute(Loan loan, PendingOperation<T> pending) {
+        BorrowedConnection borrowed = loan.borrowed;
+        PoolState pool = loan.source.pool();
         if (pending.deadline().hasPassed() || !pending.start()) {
             throw errors().deadlinePassed();
         }
         Dialect dialect = dialects.known().orElseThrow();
         long sentNanos = threads.clock().nanoTime();
         try {
-            return dialect.execute(borrowed, pending);
+            T result = dialect.execute(borrowed, pending);
+            choice.lentHosts().checkAfter(borrowed, pending.deadline());
+            return result;
         } catch (SQLException e) {
             LockBackendException failure = dialect.statementFailed(e);
             if (failure.outcome() == Outcome.UNKNOWN) {
                 borrowed.abandonStatement(pending.permit());
                 validateConnections();
                 if (threads.clock().nanoTime() - sentNanos >= LONG_WAIT.toNanos()) {
-                    source.onNoAnswer().accept(sentNanos);
+                    loan.source.onNoAnswer().accept(sentNanos);
                     pool.replaceConnections();
                 }
                 if (e instanceof NotSentException) {
                     throw errors().noConnection(e);
                 }
             } else if (borrowed.isOutdated()) {
-                lentHosts.distrust(); // the hosts must learn of a demotion before the connection is closed
-                BestEffort.quietly(() -> isOnRightHost(borrowed, dialect, pending.deadline()));
+                choice.lentHosts().recheck(borrowed, pending.deadline());
                 pool.replaceConnections();
                 validateConnections();
             }

@@ -44,6 +44,7 @@ public final class OperationExecutor implements AutoCloseable {
         boolean tryAcquire() throws InterruptedException;
     }
 
+    private final ConnectionChoice choice;
     private final ConnectionTemplate connections;
     private final PoolState pool;
     private final DialectSource dialects;
@@ -55,15 +56,21 @@ public final class OperationExecutor implements AutoCloseable {
     private final BackgroundTasks background;
 
     public OperationExecutor(ConnectionSource source, DialectSource dialects) {
-        this.connections = new ConnectionTemplate(source, dialects);
+        this.choice = new ConnectionChoice(source, dialects);
+        this.connections = new ConnectionTemplate(choice, source.threads(), dialects);
         this.pool = source.pool();
         this.dialects = dialects;
         this.permits = new Semaphore(pool.concurrency(), true);
-        this.abandoned = new AbandonedStatements(connections, dialects, source);
+        this.abandoned = new AbandonedStatements(connections, dialects, choice, source.threads());
         this.subscriptionPermits = new Semaphore(Math.max(1, pool.concurrency() / 4), true);
         this.acquireLimiter = AcquireLimiter.forPool(pool.concurrency());
         this.threads = source.threads();
         this.background = new BackgroundTasks(threads);
+    }
+
+    /** The source of connections that is in use now. */
+    public ConnectionSource source() {
+        return choice.current();
     }
 
     public BackendThreads threads() {
@@ -170,7 +177,7 @@ public final class OperationExecutor implements AutoCloseable {
     public void close() {
         background.finish();
         threads.close();
-        connections.close();
+        choice.close();
     }
 
     private void acquire(PermitRequest request) {
@@ -186,7 +193,8 @@ public final class OperationExecutor implements AutoCloseable {
     /** The error for a request that has waited for a connection until its deadline. */
     public LockBackendException noPermitInTime() {
         int stalled = abandoned.stalled();
-        return pool.failure()
+        return source().pool()
+                .failure()
                 .map(errors()::noConnection)
                 .orElseGet(() -> stalled > 0 ? errors().stalled(stalled) : errors().poolExhausted());
     }
@@ -237,7 +245,7 @@ public final class OperationExecutor implements AutoCloseable {
                     }
                     halfTime = false;
                     if (pending.isQueued()) {
-                        pool.startDiagnosis(pending.deadline(), threads);
+                        source().pool().startDiagnosis(pending.deadline(), threads);
                     }
                 } catch (ExecutionException e) {
                     throw pending.discards().explain(failure(e));
@@ -254,7 +262,7 @@ public final class OperationExecutor implements AutoCloseable {
     private LockBackendException timedOut(PendingOperation<?> pending) {
         boolean isUnsent = pending.cancel();
         connections.abort(pending);
-        return isUnsent ? pool.noConnectionInTime(errors()) : errors().noAnswer();
+        return isUnsent ? source().pool().noConnectionInTime(errors()) : errors().noAnswer();
     }
 
     private LockBackendException failure(ExecutionException e) {

@@ -2,7 +2,9 @@
 package io.polylock.jdbc.internal.operation;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -20,30 +22,31 @@ final class PrimarySearch {
     @GuardedBy("this")
     private Duration pause = FIRST_PAUSE;
 
-    @GuardedBy("this")
-    private Deadline next = Deadline.in(Duration.ZERO);
+    private final ExpiringFlag isPaused;
+    private final ExpiringFlag hasSearchedRecently;
+
+    PrimarySearch(LockClock clock) {
+        this.isPaused = new ExpiringFlag(clock);
+        this.hasSearchedRecently = new ExpiringFlag(clock);
+    }
 
     /** Returns the end of a new search, or empty during the pause. */
     synchronized Optional<Deadline> start(Deadline ofOperation) {
-        if (!next.hasPassed()) {
+        if (isPaused.isSet()) {
             return Optional.empty();
         }
-        if (next.plus(LONGEST_PAUSE).hasPassed()) {
+        if (!hasSearchedRecently.isSet()) {
             pause = FIRST_PAUSE; // the last search belonged to an earlier outage
         }
-        next = Deadline.in(pause);
+        isPaused.setFor(pause);
+        hasSearchedRecently.setFor(pause.plus(LONGEST_PAUSE));
         pause = pause.compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : pause;
         return Optional.of(ofOperation.share(2, Duration.ZERO).within(LENGTH));
-    }
-
-    /** Whether the search before this one has found nothing. */
-    synchronized boolean isRepeated() {
-        return pause.equals(LONGEST_PAUSE);
     }
 
     /** Ends the pause, because the remaining connections to the former primary are of no use. */
     synchronized void found() {
         pause = FIRST_PAUSE;
-        next = Deadline.in(Duration.ZERO);
+        isPaused.setFor(Duration.ZERO);
     }
 }

@@ -8,17 +8,18 @@ import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.SqlFunction;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
-import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.hosts.Hosts;
 import io.polylock.jdbc.internal.hosts.Node;
 import io.polylock.jdbc.internal.hosts.SinglePrimary;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -67,7 +68,12 @@ public record ConnectionSource(
             HikariConfig config,
             Map<String, DataSource> hosts,
             Node.Reader nodes,
-            SqlFunction<Connection, Connection> setup) {}
+            SqlFunction<Connection, Connection> setup) {
+
+        Connection connect(String host) throws SQLException {
+            return Objects.requireNonNull(hosts.get(host)).getConnection();
+        }
+    }
 
     /**
      * The data source of an application, which stays open when the backend is closed.
@@ -100,25 +106,20 @@ public record ConnectionSource(
 
     /** Creates a pool that opens no connection before the first request. */
     public static ConnectionSource openPool(Plan plan) {
-        return openPool(plan, host -> host::getConnection);
+        return openPool(plan, plan::connect);
     }
 
-    /** Creates an own pool with the hosts, credentials and session settings of this one, if it is HikariCP with a list of hosts. */
-    public Optional<ConnectionSource> openPoolLikeThis() {
-        return pool.url().filter(HostList::isIn).flatMap(url -> pool.hikari()).flatMap(original -> planOfUrl
-                .apply(HostList.urlLike(original))
-                .map(plan -> {
-                    plan.config.setMaximumPoolSize(pool.concurrency());
-                    plan.config.setConnectionInitSql(original.getConnectionInitSql());
-                    plan.config.setCatalog(original.getCatalog());
-                    return openPool(plan, host -> () -> DirectConnection.open(host, original));
-                }));
+    /** The same data source, which no own pool replaces. */
+    public ConnectionSource shared() {
+        return new ConnectionSource(
+                threads, forOperations, pool, forListening, onNoAnswer, url -> Optional.empty(), onClose);
     }
 
-    private static ConnectionSource openPool(Plan plan, Function<DataSource, SqlSupplier<Connection>> login) {
+    /** As {@link #openPool(Plan)}, with another way to connect to a host, by its name. */
+    static ConnectionSource openPool(Plan plan, SqlFunction<String, Connection> login) {
         BackendThreads threads = newThreads();
         Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
-        plan.hosts.forEach((name, host) -> hosts.put(name, login.apply(host)));
+        plan.hosts.keySet().forEach(host -> hosts.put(host, () -> login.apply(host)));
         Optional<SinglePrimary> primary = hosts.size() == 1
                 ? Optional.empty()
                 : Optional.of(new SinglePrimary(new Hosts(hosts, plan.nodes, threads)));

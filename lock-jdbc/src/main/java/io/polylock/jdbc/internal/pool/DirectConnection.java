@@ -9,7 +9,9 @@ import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Predicate;
@@ -79,15 +81,28 @@ public final class DirectConnection {
         }
     }
 
-    /** Connects with the current credentials of a pool. */
-    static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
-        if (hasCredentialsProvider(pool)) {
-            Credentials credentials = pool.getCredentialsProvider().getCredentials();
-            return connections.getConnection(credentials.getUsername(), credentials.getPassword());
+    private static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
+        Map<String, String> login = login(pool);
+        return login.containsKey("user")
+                ? connections.getConnection(login.get("user"), login.get("password"))
+                : connections.getConnection();
+    }
+
+    /** The current credentials of a pool, as properties of a driver. */
+    static Map<String, String> login(HikariDataSource pool) {
+        Map<String, String> login = new HashMap<>();
+        try {
+            Credentials credentials = hasCredentialsProvider(pool)
+                    ? pool.getCredentialsProvider().getCredentials()
+                    : pool.getCredentials();
+            login.compute("user", (name, absent) -> credentials.getUsername());
+            login.compute("password", (name, absent) -> credentials.getPassword());
+        } catch (NoSuchMethodError beforeHikari6) {
+            // the two getters below have the credentials
         }
-        return pool.getUsername() == null
-                ? connections.getConnection()
-                : connections.getConnection(pool.getUsername(), pool.getPassword());
+        login.computeIfAbsent("user", name -> pool.getUsername());
+        login.computeIfAbsent("password", name -> pool.getPassword());
+        return login;
     }
 
     /** A data source for the URL of the pool, made as HikariCP makes it: the properties that it adds depend on its version. */

@@ -14,6 +14,7 @@ import io.polylock.jdbc.internal.pool.DirectConnection;
 import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
+import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
 
@@ -51,7 +53,8 @@ final class NotificationListener implements AutoCloseable {
         void reconnected(String waiterId);
     }
 
-    private final ConnectionSource source;
+    private final Supplier<ConnectionSource> source;
+    private final BackendThreads threads;
     private final LockClock.Pause pause;
     private final String clientId;
     private final PostgresErrors errors;
@@ -76,14 +79,16 @@ final class NotificationListener implements AutoCloseable {
     private volatile boolean closed;
 
     NotificationListener(
-            ConnectionSource source,
+            Supplier<ConnectionSource> source,
+            BackendThreads threads,
             String clientId,
             PostgresErrors errors,
             SignalSubscriptions subscriptions,
             Handler handler) {
         this.subscriptions = subscriptions;
         this.source = source;
-        this.pause = source.threads().clock().newPause();
+        this.threads = threads;
+        this.pause = threads.clock().newPause();
         this.clientId = clientId;
         this.errors = errors;
         this.handler = handler;
@@ -113,7 +118,7 @@ final class NotificationListener implements AutoCloseable {
             if (e.getCause() instanceof LockBackendException failure) {
                 throw new LockBackendException(failure.outcome(), String.valueOf(failure.getMessage()), failure);
             }
-            throw source.pool().noConnection(errors.general(), e.getCause() == null ? e : e.getCause());
+            throw source.get().pool().noConnection(errors.general(), e.getCause() == null ? e : e.getCause());
         } catch (TimeoutException e) {
             throw errors.general().notConnected(" was available in time for release signals");
         } catch (RejectedExecutionException e) {
@@ -143,7 +148,7 @@ final class NotificationListener implements AutoCloseable {
 
     /** Synchronized with {@link #unregister}, so that it never breaks a connection that the pool has got back. */
     private synchronized void abort() {
-        connection.ifPresent(borrowed -> borrowed.abortInBackground(source.threads(), LentConnection::abort));
+        connection.ifPresent(borrowed -> borrowed.abortInBackground(threads, LentConnection::abort));
     }
 
     private synchronized CompletableFuture<String> start() {
@@ -151,7 +156,7 @@ final class NotificationListener implements AutoCloseable {
             throw new IllegalStateException("the connection for release signals is closed");
         }
         if (!isRunning) {
-            source.threads().pool("signals").execute(FullHeap.repeating(this::run));
+            threads.pool("signals").execute(FullHeap.repeating(this::run));
             isRunning = true;
         }
         return waiterId;
@@ -159,7 +164,7 @@ final class NotificationListener implements AutoCloseable {
 
     private void run() {
         reconnecting = false;
-        Backoff backoff = new Backoff(source.threads().clock());
+        Backoff backoff = new Backoff(threads.clock());
         while (continues()) {
             Deadline stable = Deadline.in(Backoff.LONGEST);
             try {
@@ -169,7 +174,7 @@ final class NotificationListener implements AutoCloseable {
                 backoff.reset();
             } catch (SQLException | RuntimeException e) {
                 reconnecting |= disconnected(e);
-                if (source.pool().isClosed()) {
+                if (source.get().pool().isClosed()) {
                     subscriptions.gap(lock -> true); // wakes the waiting calls, whose next request is refused
                 }
                 if (stable.hasPassed()) {
@@ -193,7 +198,10 @@ final class NotificationListener implements AutoCloseable {
     /** Listens until the connection breaks or there is no subscription. */
     private void listen() throws SQLException {
         BorrowedConnection borrowed = new BorrowedConnection(DirectConnection.openOrBorrow(
-                source.forListening(), PostgresUrl.SYNTAX, PostgresErrors::isLoginDenied, Deadline.in(CONNECT_WITHIN)));
+                source.get().forListening(),
+                PostgresUrl.SYNTAX,
+                PostgresErrors::isLoginDenied,
+                Deadline.in(CONNECT_WITHIN)));
         try {
             register(borrowed);
             Connection session = borrowed.connection();

@@ -2,7 +2,6 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.jdbc.internal.table.DatabaseParts;
 import io.polylock.jdbc.internal.table.LockTable;
@@ -18,11 +17,10 @@ public final class PostgresDatabase {
      *
      * @param server the description of the server in messages
      */
-    public static DatabaseParts parts(
-            ConnectionSource connections, OperationExecutor executor, LockTable name, String server) {
+    public static DatabaseParts parts(OperationExecutor executor, LockTable name, String server) {
         PostgresErrors errors = new PostgresErrors(name, server);
         PostgresTable table = new PostgresTable(name, errors.general());
-        var signals = new PostgresReleaseSignals(connections, table, executor, errors);
+        var signals = new PostgresReleaseSignals(table, executor, errors);
         var writers = new LeaseOperations(table, errors.general(), signals::ownWaiterId, signals::foreignHolderSeen);
         var readers = new ReadOperations(table, errors.general(), signals::notifyEach);
         return new DatabaseParts(

@@ -13,7 +13,6 @@ import io.polylock.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.operation.BackgroundTasks;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
 import io.polylock.jdbc.internal.table.ReleaseResult;
@@ -90,16 +89,15 @@ final class PostgresReleaseSignals implements TableSignals {
     /** The result of {@link LockSql#REGISTER}. */
     private record Registration(boolean held, boolean listening) {}
 
-    PostgresReleaseSignals(
-            ConnectionSource connectionSource, PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
+    PostgresReleaseSignals(PostgresTable table, OperationExecutor executor, PostgresErrors errors) {
         this.table = table;
 
         this.errors = errors;
         this.executor = executor;
         this.background = executor.background();
         String clientId = OwnerToken.random().value().substring(0, CLIENT_ID_LENGTH);
-        this.listener =
-                new NotificationListener(connectionSource, clientId, errors, subscriptions, new NotificationHandler());
+        this.listener = new NotificationListener(
+                executor::source, executor.threads(), clientId, errors, subscriptions, new NotificationHandler());
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
@@ -10,6 +11,7 @@ import io.polylock.jdbc.internal.postgresql.sql.LockSql;
 import io.polylock.jdbc.internal.postgresql.sql.ReadSql;
 import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.jdbc.internal.table.LockTable;
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -147,10 +149,19 @@ final class PostgresTable {
         return found;
     }
 
+    /** Empty also if the server cannot run the query. It bypasses the pool, which would close the connection at some SQL states. */
     private Optional<Properties> read(TimedConnection connection) throws SQLException {
+        Connection driver = LentConnection.ofDriver(connection.jdbc());
         try {
-            return statement(connection, READ).row(Map.of("table", table.quoted()), Properties::read);
+            return statement(new TimedConnection(driver, connection.deadline()), READ)
+                    .row(Map.of("table", table.quoted()), Properties::read);
         } catch (SQLException e) {
+            if (!driver.isClosed()
+                    && PostgresSession.isIdle(driver)
+                    && !PostgresErrors.isRowLocked(e)
+                    && !connection.deadline().hasPassed()) {
+                return Optional.empty();
+            }
             throw new NotSentException(e);
         }
     }

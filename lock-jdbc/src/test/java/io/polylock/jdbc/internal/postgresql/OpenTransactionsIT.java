@@ -105,8 +105,10 @@ class OpenTransactionsIT {
     private static NotificationListener listener(DataSource source) {
         SignalSubscriptions subscriptions = new SignalSubscriptions();
         subscriptions.add("watched", new NoOpSignalListener());
+        var connections = ConnectionSource.ofApplication(source, List.of(), any -> Optional.empty());
         return new NotificationListener(
-                ConnectionSource.ofApplication(source, List.of(), any -> Optional.empty()),
+                () -> connections,
+                connections.threads(),
                 "client",
                 new PostgresErrors(LockTable.of("polylock"), "the server"),
                 subscriptions,

@@ -50,7 +50,7 @@ final class LockPool extends HikariDataSource {
     /** Replaces the connections of a previous user, whose rights usually end soon after a rotation. */
     @Override
     public Connection getConnection() throws SQLException {
-        if (!Objects.equals(behind(application).getJdbcUrl(), getJdbcUrl())) {
+        if (!Objects.equals(getJdbcUrl(), super.getJdbcUrl())) {
             warnings.warn(
                     "Polylock shares the DataSource, because its URL has changed and the locks must follow it. Locks"
                             + " fail while transactions use all connections: restart the application");
@@ -94,6 +94,12 @@ final class LockPool extends HikariDataSource {
     @Override
     public Credentials getCredentials() {
         return behind(application).getCredentials();
+    }
+
+    /** With a list of hosts the backend connects by itself, and learns here that the application has moved. */
+    @Override
+    public String getJdbcUrl() {
+        return behind(application).getJdbcUrl();
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LockManager;
+import io.polylock.servers.LogCapture;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.RecordingSignalListener;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.logging.Level;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -185,6 +187,29 @@ class JdbcStoreIT {
             pool.getHikariConfigMXBean().setUsername("two");
             pool.getHikariConfigMXBean().setPassword("p2");
             assertThat(session(locks)).containsExactly("two", "shop", "7MB");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,two", "true,one"})
+    void aPoolWithAListOfHostsIsCopiedWithItsCurrentLoginUnlessItIsShared(String share, String user) {
+        try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING)) {
+            pool.setJdbcUrl(pool.getJdbcUrl().replace("//", "//localhost:" + postgres.port() + ","));
+            application(pool, "polylock.create-table=true", "polylock.share-pool=" + share)
+                    .run(context -> {
+                        admin.execute("ALTER TABLE polylock ADD author text DEFAULT current_user");
+                        pool.setCredentials(Credentials.of("two", "p2"));
+
+                        assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                                .isTrue();
+
+                        assertThat(admin.queryForList("SELECT author FROM polylock WHERE name = 'a'", String.class))
+                                .containsExactly(user);
+                        assertThat(pool.isRunning()).hasToString(share);
+                    });
+
+            assertThat(log.messages().toString().contains("cannot see the other hosts"))
+                    .hasToString(share);
         }
     }
 

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.operation;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.polylock.internal.support.BestEffort;
+import io.polylock.jdbc.internal.driver.SqlErrors;
+import io.polylock.jdbc.internal.driver.TimedConnection;
+import io.polylock.jdbc.internal.hosts.Node;
+import io.polylock.jdbc.internal.pool.ConnectionSource;
+import io.polylock.jdbc.internal.pool.PoolCopy;
+import io.polylock.spi.Deadline;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Chooses the source of the connections, and decides whether an operation uses a connection or borrows another. Thread-safe.
+ *
+ * <ol>
+ *   <li>The pool of a URL chooses the host of each connection itself.
+ *   <li>A HikariCP pool with a list of hosts is replaced by such a pool, a {@link PoolCopy}. The copy is given up if it has never reached
+ *       the primary, and fails to while a connection of the original works there. An outage fails both, and so decides nothing.
+ *   <li>Any other data source is used as it is, with a {@link LentHostCheck}.
+ * </ol>
+ */
+final class ConnectionChoice {
+
+    /** Generous, because a driver takes a timeout for a dead host, and then keeps the application away from it. */
+    private static final Duration COMPARISON_TIME_LIMIT = Duration.ofSeconds(30);
+
+    private static final Duration WAIT_FOR_COMPARISON = Duration.ofSeconds(2);
+
+    private final ConnectionSource given;
+    private final DialectSource dialects;
+    private final LentHostCheck lentHosts;
+    private final PrimarySearch primarySearch;
+
+    private volatile boolean isOpened;
+    private volatile Optional<PoolCopy> copy = Optional.empty();
+    private volatile boolean hasCopyReachedPrimary;
+
+    @GuardedBy("this")
+    private CompletableFuture<Boolean> comparison = CompletableFuture.completedFuture(false);
+
+    ConnectionChoice(ConnectionSource given, DialectSource dialects) {
+        this.given = given;
+        this.dialects = dialects;
+        this.lentHosts = new LentHostCheck(given, dialects);
+        this.primarySearch = new PrimarySearch(given.threads().clock());
+    }
+
+    /** The source that is in use. Does not block. */
+    ConnectionSource current() {
+        if (!isOpened) {
+            open();
+        }
+        return copy.filter(present -> !given.pool().isClosed())
+                .map(PoolCopy::source)
+                .orElse(given);
+    }
+
+    /** The source of the next connection, after any change of the application's pool. */
+    ConnectionSource next() {
+        if (copy.filter(PoolCopy::isOutdated).isPresent()) {
+            close();
+        } else if (hasCopyReachedPrimary) {
+            copy.ifPresent(PoolCopy::adoptSettings);
+        }
+        return current();
+    }
+
+    /** Runs at the first request, because the application may configure its pool until then. */
+    private synchronized void open() {
+        if (!isOpened) {
+            copy = PoolCopy.of(given);
+            isOpened = true;
+        }
+    }
+
+    /**
+     * Returns false if the source was given up, so that the operation must borrow another connection.
+     *
+     * @throws LockBackendException if the connection leads to a wrong host. It is then marked as outdated
+     */
+    boolean accepts(ConnectionSource source, BorrowedConnection borrowed, Deadline deadline) throws SQLException {
+        if (!source.pool().isOwn()) {
+            lentHosts.checkBefore(borrowed, deadline);
+        } else if (isCopyUnproven()) {
+            if (isOnPrimary(borrowed.connection())) {
+                hasCopyReachedPrimary = true;
+            } else {
+                long nanos = deadline.share(2, Duration.ZERO)
+                        .within(WAIT_FOR_COMPARISON)
+                        .remainingNanos();
+                var unused = given.threads().await(startComparison(), Duration.ofNanos(nanos));
+            }
+            new TimedConnection(borrowed.connection(), deadline).limitWait();
+            return source.equals(next());
+        }
+        return true;
+    }
+
+    LentHostCheck lentHosts() {
+        return lentHosts;
+    }
+
+    /** To be called when the current source has lent no connection in time. */
+    void reportNoConnection() {
+        if (isCopyUnproven()
+                && current()
+                        .pool()
+                        .failure()
+                        .filter(failure -> !SqlErrors.isUnsafeSetup(failure))
+                        .isPresent()) {
+            var unused = startComparison();
+        }
+    }
+
+    Search newSearch() {
+        return new Search();
+    }
+
+    /** The search of one operation for a connection to the primary in an application's pool. */
+    final class Search {
+
+        private Optional<Deadline> end = Optional.empty();
+
+        /** Whether the operation borrows another connection after one to a wrong host. Between two searches the pool keeps that one. */
+        boolean continuesAfter(BorrowedConnection outdated, PendingOperation<?> pending) {
+            end = end.or(() -> primarySearch.start(pending.deadline()));
+            if (end.isEmpty()) {
+                outdated.keepOutdated();
+                return false;
+            }
+            return pending.discards().add(Discards.Reason.READ_ONLY)
+                            <= given.pool().concurrency()
+                    && !end.get().hasPassed();
+        }
+
+        void succeed() {
+            end.ifPresent(started -> primarySearch.found());
+        }
+    }
+
+    /** Closes the copy, and opens no other. */
+    void close() {
+        Optional<PoolCopy> last;
+        synchronized (this) {
+            last = copy;
+            copy = Optional.empty();
+            isOpened = true;
+        }
+        last.ifPresent(PoolCopy::close);
+    }
+
+    private boolean isCopyUnproven() {
+        return !hasCopyReachedPrimary && copy.isPresent();
+    }
+
+    /** Uses another thread, because the application's pool may block for long. */
+    private synchronized CompletableFuture<Boolean> startComparison() {
+        if (comparison.isDone()) {
+            CompletableFuture<Boolean> ended = new CompletableFuture<>();
+            // A failure is not logged, because the message of a pool may quote its URL.
+            if (given.threads()
+                    .tryExecute(
+                            "choice", () -> ended.complete(BestEffort.quietly(this::giveUpCopyIfOnlyOriginalWorks)))) {
+                comparison = ended;
+            }
+        }
+        return comparison;
+    }
+
+    private void giveUpCopyIfOnlyOriginalWorks() throws SQLException {
+        BorrowedConnection lent = new BorrowedConnection(given.forOperations().getConnection());
+        try {
+            if (lent.makeIdle(dialects.of(lent.connection()))) {
+                lent.prepare(Deadline.in(COMPARISON_TIME_LIMIT));
+                // The primary must answer before and after the attempt of the copy, or it may have started or stopped
+                // in between.
+                if (isOnPrimary(lent.connection())
+                        && copyFails()
+                        && isOnPrimary(lent.connection())
+                        && isCopyUnproven()) {
+                    close();
+                }
+            }
+        } catch (SQLException e) {
+            lent.markBroken();
+            throw e;
+        } finally {
+            lent.giveBack();
+        }
+    }
+
+    private boolean copyFails() {
+        try (Connection own = copy.orElseThrow().source().forListening().getConnection()) {
+            return !TimedConnection.probe(own, () -> isOnPrimary(own));
+        } catch (SQLException e) {
+            return !SqlErrors.isUnsafeSetup(e);
+        }
+    }
+
+    private boolean isOnPrimary(Connection connection) throws SQLException {
+        return dialects.of(connection).node(connection, given.threads().clock()).role() == Node.Role.PRIMARY;
+    }
+}

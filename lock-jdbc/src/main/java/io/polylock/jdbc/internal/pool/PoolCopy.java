@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.pool;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.internal.hosts.HostList;
+import io.polylock.jdbc.internal.pool.ConnectionSource.Plan;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/**
+ * An own pool with the hosts, login and settings of an application's HikariCP pool. Unlike that pool, it sees all hosts of the list, and
+ * its timeouts do not make the driver avoid a host for the application. Thread-safe.
+ */
+public final class PoolCopy {
+
+    private final ConnectionSource application;
+    private final HikariDataSource original;
+    private final String url;
+    private final AtomicReference<String> user;
+    private final ConnectionSource source;
+
+    private PoolCopy(ConnectionSource application, HikariDataSource original) {
+        this.application = application;
+        this.original = original;
+        this.url = original.getJdbcUrl();
+        this.user = new AtomicReference<>(original.getUsername());
+        Plan plan = plan(Map.of());
+        plan.config().setMaximumPoolSize(application.pool().concurrency());
+        plan.config().setConnectionInitSql(original.getConnectionInitSql());
+        plan.config().setCatalog(original.getCatalog());
+        plan.config().setMaxLifetime(original.getMaxLifetime());
+        plan.config().setKeepaliveTime(original.getKeepaliveTime());
+        this.source = ConnectionSource.openPool(plan, this::connect);
+    }
+
+    /** Does not connect. Empty unless the data source is a HikariCP pool with a list of hosts that the backend can parse. */
+    public static Optional<PoolCopy> of(ConnectionSource application) {
+        try {
+            return plainPool(application)
+                    .filter(pool -> HostList.isIn(pool.getJdbcUrl()))
+                    .map(pool -> new PoolCopy(application, pool));
+        } catch (IllegalArgumentException notCopyable) {
+            return Optional.empty();
+        }
+    }
+
+    /** Whether the settings of a data source show that all its connections lead to one address. */
+    public static boolean hasOneHost(ConnectionSource application) {
+        return plainPool(application)
+                .filter(pool -> HostList.isOneHost(pool.getJdbcUrl()))
+                .isPresent();
+    }
+
+    /** The pool, if its URL describes its connections. A wrapper or a subclass may select another database or role. */
+    private static Optional<HikariDataSource> plainPool(ConnectionSource application) {
+        return application.forOperations() instanceof HikariDataSource pool
+                        && pool.getJdbcUrl() != null
+                        && pool.getDataSource() == null
+                        && pool.getDataSourceClassName() == null
+                        && (isOfStarter(pool) || !overridesGetConnection(pool))
+                ? Optional.of(pool)
+                : Optional.empty();
+    }
+
+    private static boolean isOfStarter(HikariDataSource pool) {
+        return pool.getClass().getName().startsWith("io.polylock.spring.");
+    }
+
+    private static boolean overridesGetConnection(HikariDataSource pool) {
+        return Stream.of(pool.getClass().getMethods())
+                .anyMatch(method -> method.getName().equals("getConnection")
+                        && method.getDeclaringClass() != HikariDataSource.class);
+    }
+
+    public ConnectionSource source() {
+        return source;
+    }
+
+    /** Whether the original has got another URL, which the locks must follow. */
+    public boolean isOutdated() {
+        return !url.equals(original.getJdbcUrl());
+    }
+
+    /** Applies the settings that the original may change at any time. To be called only for a copy that has reached the primary. */
+    public void adoptSettings() {
+        HikariDataSource copy = source.pool().hikari().orElseThrow();
+        // An open connection keeps the locks working while the server refuses further logins.
+        copy.setMinimumIdle(original.getMinimumIdle() == 0 ? 0 : 1);
+        String currentUser = original.getUsername();
+        if (!Objects.equals(user.getAndSet(currentUser), currentUser)) {
+            source.pool().replaceConnections(); // the privileges of a user usually end soon after a rotation
+        }
+        if (isOfStarter(original)) {
+            adoptMetrics(copy);
+        }
+    }
+
+    private synchronized void adoptMetrics(HikariDataSource copy) {
+        if (copy.getMetricsTrackerFactory() == null && original.getMetricsTrackerFactory() != null) {
+            copy.setMetricsTrackerFactory(original.getMetricsTrackerFactory());
+        }
+    }
+
+    public void close() {
+        source.threads().close();
+        source.onClose().run();
+    }
+
+    private Connection connect(String host) throws SQLException {
+        if (original.isClosed()) {
+            close(); // an application that has closed its pool need not close the backend
+            throw new SQLException("the application has closed the data source");
+        }
+        try {
+            return plan(DirectConnection.login(original)).connect(host);
+        } catch (RuntimeException e) {
+            throw new SQLException("the settings of the pool gave no login", e);
+        }
+    }
+
+    private Plan plan(Map<String, String> login) {
+        return application
+                .planOfUrl()
+                .apply(HostList.urlLike(original, login))
+                .orElseThrow(
+                        () -> new IllegalArgumentException("the pool is shared, or has the URL of another driver"));
+    }
+}
