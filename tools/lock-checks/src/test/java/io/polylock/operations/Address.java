@@ -53,7 +53,9 @@ final class Address implements AutoCloseable {
         target = serverPort;
     }
 
-    /** Breaks all connections and refuses new ones. */
+    void breakConnections() { proxy.cut(); }
+
+/** Breaks all connections and refuses new ones. */
     @Override
     public void close() {
         proxy.close();

@@ -10,13 +10,13 @@ final class DatabaseDeployment implements Deployment {
 
     private final DatabasePair pair;
     private final Address address;
-    private final Address separateAddress;
+    private final Address separateAddress; private final Address addressOfWays;
 
     DatabaseDeployment(DatabasePair pair) {
         this.pair = pair;
         this.address = new Address(pair.primaryPort());
         this.separateAddress = new Address(pair.primaryPort());
-        createTable(url());
+        this.addressOfWays = new Address(pair.primaryPort()); createTable(url());
     }
 
     static void createTable(String url) {
@@ -30,18 +30,20 @@ final class DatabaseDeployment implements Deployment {
         Trial.take(Duration.ofSeconds(2));
         pair.promoteReplica();
         address.moveTo(pair.replicaPort());
-        separateAddress.moveTo(pair.replicaPort());
+        separateAddress.moveTo(pair.replicaPort()); addressOfWays.moveTo(pair.replicaPort());
     }
 
-    /** The old primary keeps running. The separate client stays there, and so do the open connections of the others. */
+    /**
+     * The old primary keeps running. The separate client stays there, and so do the open connections of the other clients with the full
+     * traffic. The remaining connections are ended, as the manual demands for a pool of the application.
+     */
     void promoteWhileCutOff(Trial trial) {
         trial.markSeparateClientCutOff();
         pair.cutOffPrimary();
         trial.openClient();
         Trial.take(Duration.ofSeconds(5));
         pair.promoteReplica();
-        address.moveTo(pair.replicaPort());
-    }
+        address.moveTo(pair.replicaPort()); addressOfWays.moveTo(pair.replicaPort()); addressOfWays.breakConnections(); }
 
     @Override
     public String url() {
@@ -53,15 +55,16 @@ final class DatabaseDeployment implements Deployment {
         return pair.urlAt(separateAddress.port());
     }
 
-    @Override
-    public int clientConnections() {
+    @Override public String urlOfWays() { return pair.urlAt(addressOfWays.port()); }
+
+@Override public int clientConnections() {
         return pair.clientSessions();
     }
 
     @Override
     public void close() {
         try (pair;
-                separateAddress) {
+                separateAddress; addressOfWays) {
             address.close();
         }
     }

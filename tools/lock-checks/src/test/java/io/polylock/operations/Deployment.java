@@ -12,7 +12,10 @@ interface Deployment extends AutoCloseable {
         return url();
     }
 
-    /** How the clients use the servers. */
+    /** The URL for the clients that are opened in each {@link Way}. */
+default String urlOfWays() { return url(); }
+
+/** How the clients use the servers. */
     default Traffic traffic() {
         return Traffic.USUAL;
     }
