@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
+import static io.polylock.servers.testing.TestRequests.granted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -96,6 +97,14 @@ class PostgresSetupsIT {
         }
         String url = twoWaysToTheServer();
         return Stream.of(
+                onServer.onHikari("a schema for the initial statement", pool -> {
+                    pool.setJdbcUrl(url + "&user=polylock");
+                    pool.setSchema("information_schema");
+                    pool.setConnectionInitSql("SELECT FROM schemata");
+                }),
+                onServer.onHikari(
+                        "a slow login",
+                        pool -> pool.setJdbcUrl(url + "&user=polylock&options=-c%20post_auth_delay%3D2")),
                 onServer.onHikari("user in the URL", pool -> {
                     pool.setJdbcUrl(url + "&user=orders");
                     pool.setPassword("example");
@@ -111,8 +120,9 @@ class PostgresSetupsIT {
                 }));
     }
 
-    @Test
-    void aPoolThatHasAllConnectionsOfItsRoleIsUsedAsItIs() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aPoolThatHasAllConnectionsOfItsRoleIsUsedAsItIs(int earlierLocks) throws Exception {
         try (PostgresServer server = PostgresServer.start();
                 Connection admin = server.connectAsAdmin();
                 HikariDataSource pool = new HikariDataSource()) {
@@ -120,11 +130,18 @@ class PostgresSetupsIT {
             pool.setJdbcUrl(server.url().replace("//", "//localhost:" + server.port() + ","));
             pool.setMaximumPoolSize(1);
             pool.getConnection().close();
-            PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
             try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING);
                     LockBackend backend = JdbcLockBackend.of(pool)) {
-                assertThat(backend.tryAcquire(Outages.unused(Outages.PATIENCE)))
-                        .isInstanceOf(Acquisition.Granted.class);
+                for (int i = 0; i < earlierLocks; i++) {
+                    var unused = granted(backend, Outages.unused(Outages.PATIENCE));
+                }
+                PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
+                Eventually.until(Outages.PATIENCE, () -> new JdbcTemplate(pool)
+                        .queryForList(
+                                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'polylock' AND pid <> pg_backend_pid()")
+                        .isEmpty());
+
+                assertThat(granted(backend, Outages.unused(Outages.PATIENCE))).isPositive();
                 assertThat(log.messages()).singleElement().asString().contains("cannot see the other hosts");
             }
         }

@@ -53,9 +53,11 @@ final class Address implements AutoCloseable {
         target = serverPort;
     }
 
-    void breakConnections() { proxy.cut(); }
+    void breakConnections() {
+        proxy.cut();
+    }
 
-/** Breaks all connections and refuses new ones. */
+    /** Breaks all connections and refuses new ones. */
     @Override
     public void close() {
         proxy.close();

@@ -10,13 +10,15 @@ final class DatabaseDeployment implements Deployment {
 
     private final DatabasePair pair;
     private final Address address;
-    private final Address separateAddress; private final Address addressOfWays;
+    private final Address separateAddress;
+    private final Address addressOfWays;
 
     DatabaseDeployment(DatabasePair pair) {
         this.pair = pair;
         this.address = new Address(pair.primaryPort());
         this.separateAddress = new Address(pair.primaryPort());
-        this.addressOfWays = new Address(pair.primaryPort()); createTable(url());
+        this.addressOfWays = new Address(pair.primaryPort());
+        createTable(url());
     }
 
     static void createTable(String url) {
@@ -30,7 +32,8 @@ final class DatabaseDeployment implements Deployment {
         Trial.take(Duration.ofSeconds(2));
         pair.promoteReplica();
         address.moveTo(pair.replicaPort());
-        separateAddress.moveTo(pair.replicaPort()); addressOfWays.moveTo(pair.replicaPort());
+        separateAddress.moveTo(pair.replicaPort());
+        addressOfWays.moveTo(pair.replicaPort());
     }
 
     /**
@@ -43,7 +46,10 @@ final class DatabaseDeployment implements Deployment {
         trial.openClient();
         Trial.take(Duration.ofSeconds(5));
         pair.promoteReplica();
-        address.moveTo(pair.replicaPort()); addressOfWays.moveTo(pair.replicaPort()); addressOfWays.breakConnections(); }
+        address.moveTo(pair.replicaPort());
+        addressOfWays.moveTo(pair.replicaPort());
+        addressOfWays.breakConnections();
+    }
 
     @Override
     public String url() {
@@ -55,16 +61,21 @@ final class DatabaseDeployment implements Deployment {
         return pair.urlAt(separateAddress.port());
     }
 
-    @Override public String urlOfWays() { return pair.urlAt(addressOfWays.port()); }
+    @Override
+    public String urlOfWays() {
+        return pair.urlAt(addressOfWays.port());
+    }
 
-@Override public int clientConnections() {
+    @Override
+    public int clientConnections() {
         return pair.clientSessions();
     }
 
     @Override
     public void close() {
         try (pair;
-                separateAddress; addressOfWays) {
+                separateAddress;
+                addressOfWays) {
             address.close();
         }
     }

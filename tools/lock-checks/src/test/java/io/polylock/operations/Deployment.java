@@ -13,9 +13,11 @@ interface Deployment extends AutoCloseable {
     }
 
     /** The URL for the clients that are opened in each {@link Way}. */
-default String urlOfWays() { return url(); }
+    default String urlOfWays() {
+        return url();
+    }
 
-/** How the clients use the servers. */
+    /** How the clients use the servers. */
     default Traffic traffic() {
         return Traffic.USUAL;
     }

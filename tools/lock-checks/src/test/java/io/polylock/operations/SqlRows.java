@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 final class SqlRows {
 
     /** The busy managers have four pools of 8 and two of 4. Each has three quarters more sessions for acquire requests that it has abandoned. */
-private static final int STALLED_SESSIONS = 4 * (8 + 6) + 2 * (4 + 3);
+    private static final int STALLED_SESSIONS = 4 * (8 + 6) + 2 * (4 + 3);
 
     private static final String GALERA = "Galera, all nodes in the URL";
     private static final String GROUP = "Group Replication, all members in the URL";

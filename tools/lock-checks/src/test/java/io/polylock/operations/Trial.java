@@ -175,11 +175,13 @@ final class Trial implements AutoCloseable {
     private Result measure(Runnable procedure) throws InterruptedException {
         String firstUrl = deployment.urlOfWays();
         boolean isSql = firstUrl.startsWith("jdbc:");
-        
+
         long opened = System.nanoTime();
         open("separate", deployment.separateUrl()).start();
         open("running", deployment.url()).start();
-if (isSql) { openInEachWay(firstUrl); }
+        if (isSql) {
+            openInEachWay(firstUrl);
+        }
         assertThat(await(LIMIT, () -> allHaveGrantsSince(opened)))
                 .as("the clients get locks before the procedure")
                 .isTrue();

@@ -12,6 +12,7 @@ import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -96,6 +97,11 @@ public final class SqlErrors {
 
     public static boolean isUnsafeSetup(SQLException failure) {
         return UNSAFE_SETUP.equals(failure.getSQLState());
+    }
+
+    /** The limits of the server and of a user, by the SQL state of PostgreSQL or the numbers of MySQL. */
+    public static boolean isTooManyConnections(SQLException failure) {
+        return "53300".equals(failure.getSQLState()) || Set.of(1040, 1203, 1226).contains(failure.getErrorCode());
     }
 
     public LockBackendException formerPrimary() {

@@ -53,6 +53,12 @@ public final class HostList {
         properties.forEach((name, value) -> add.accept(
                 name.toString(),
                 name + "=" + URLEncoder.encode(value.toString(), UTF_8).replace("+", "%20")));
+        // A pool tolerates slow logins, so they get as long as the backend waits for any host.
+        if (place.startsWith("jdbc:postgresql:")) {
+            options.putIfAbsent("loginTimeout", "loginTimeout=" + Hosts.SURVEY_TIME.toSeconds());
+        } else {
+            options.putIfAbsent("socketTimeout", "socketTimeout=" + Hosts.SURVEY_TIME.toMillis());
+        }
         return place + "?" + String.join("&", options.values());
     }
 }

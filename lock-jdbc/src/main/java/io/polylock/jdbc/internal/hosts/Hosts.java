@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  */
 public record Hosts(Map<String, SqlSupplier<Connection>> connectors, Node.Reader reader, BackendThreads threads) {
 
-    private static final Duration SURVEY_TIME = Duration.ofSeconds(5);
+    static final Duration SURVEY_TIME = Duration.ofSeconds(5);
 
     /** The time for the other hosts after a primary has answered. A silent host must leave time for the request. */
     private static final Duration AFTER_PRIMARY = Duration.ofSeconds(1);

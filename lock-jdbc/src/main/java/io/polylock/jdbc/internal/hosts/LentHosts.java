@@ -100,7 +100,7 @@ public final class LentHosts {
         if (!hasLocks && !follows(lent, current)) {
             return false;
         }
-        if (!lent.host.equals(current.host)) {
+        if (!lent.host.equals(current.host) && !(hasLocks && lent.node.server().equals(current.node.server()))) {
             others.put(current.host, current.node);
         }
         primary = Optional.of(lent);
@@ -169,11 +169,12 @@ public final class LentHosts {
             return lent.node.timeline() > current.node.timeline();
         }
         Node last = others.get(lent.host);
-        // A driver hides a replica until the primary fails, so without timelines each ordinary failover leads to an
-        // unknown host.
-        return last == null
-                ? lent.node.timeline() == 0
-                : last.role() == Role.FOLLOWER && last.hasSameStartAs(lent.node);
+        if (last != null) {
+            return last.role() == Role.FOLLOWER && last.hasSameStartAs(lent.node);
+        }
+        // A driver hides a replica, so without timelines each ordinary failover leads to an unknown host.
+        // With them, a later start may be that of the primary itself, behind another proxy.
+        return lent.node.timeline() == 0 || lent.node.startSeconds() > current.node.startSeconds();
     }
 
     private static Duration waitFor(Node lent, Node current) {

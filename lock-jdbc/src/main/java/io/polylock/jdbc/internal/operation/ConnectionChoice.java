@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
  *   <li>The pool of a URL chooses the host of each connection itself.
  *   <li>A HikariCP pool with a list of hosts is replaced by such a pool, a {@link PoolCopy}. The copy is given up if it has never reached
  *       the primary, and fails to while a connection of the original works there. An outage fails both, and so decides nothing.
+ *       Later the original stands in while the primary has no connection left for the copy, but only with connections to that host.
  *   <li>Any other data source is used as it is, with a {@link LentHostCheck}.
  * </ol>
  */
@@ -39,7 +40,9 @@ final class ConnectionChoice {
 
     private volatile boolean isOpened;
     private volatile Optional<PoolCopy> copy = Optional.empty();
-    private volatile boolean hasCopyReachedPrimary;
+
+    /** The host of the last connection of the copy. Empty until the copy has reached the primary. */
+    private volatile Optional<String> primaryOfCopy = Optional.empty();
 
     @GuardedBy("this")
     private CompletableFuture<Boolean> comparison = CompletableFuture.completedFuture(false);
@@ -57,6 +60,7 @@ final class ConnectionChoice {
             open();
         }
         return copy.filter(present -> !given.pool().isClosed())
+                .filter(present -> primaryOfCopy.isEmpty() || !present.isLockedOut())
                 .map(PoolCopy::source)
                 .orElse(given);
     }
@@ -65,7 +69,7 @@ final class ConnectionChoice {
     ConnectionSource next() {
         if (copy.filter(PoolCopy::isOutdated).isPresent()) {
             close();
-        } else if (hasCopyReachedPrimary) {
+        } else if (primaryOfCopy.isPresent()) {
             copy.ifPresent(PoolCopy::adoptSettings);
         }
         return current();
@@ -82,14 +86,17 @@ final class ConnectionChoice {
     /**
      * Returns false if the source was given up, so that the operation must borrow another connection.
      *
-     * @throws LockBackendException if the connection leads to a wrong host. It is then marked as outdated
+     * @throws io.polylock.LockBackendException if the connection leads to a wrong host
      */
     boolean accepts(ConnectionSource source, BorrowedConnection borrowed, Deadline deadline) throws SQLException {
         if (!source.pool().isOwn()) {
+            if (copy.isPresent() && !primaryOfCopy.equals(Optional.of(borrowed.host()))) {
+                throw dialects.errors().formerPrimary();
+            }
             lentHosts.checkBefore(borrowed, deadline);
         } else if (isCopyUnproven()) {
             if (isOnPrimary(borrowed.connection())) {
-                hasCopyReachedPrimary = true;
+                primaryOfCopy = Optional.of(borrowed.host());
             } else {
                 long nanos = deadline.share(2, Duration.ZERO)
                         .within(WAIT_FOR_COMPARISON)
@@ -98,6 +105,8 @@ final class ConnectionChoice {
             }
             new TimedConnection(borrowed.connection(), deadline).limitWait();
             return source.equals(next());
+        } else if (copy.isPresent()) {
+            primaryOfCopy = Optional.of(borrowed.host());
         }
         return true;
     }
@@ -156,7 +165,7 @@ final class ConnectionChoice {
     }
 
     private boolean isCopyUnproven() {
-        return !hasCopyReachedPrimary && copy.isPresent();
+        return primaryOfCopy.isEmpty() && copy.isPresent();
     }
 
     /** Uses another thread, because the application's pool may block for long. */

@@ -2,6 +2,7 @@
 package io.polylock.jdbc.internal.pool;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.pool.ConnectionSource.Plan;
 import java.sql.Connection;
@@ -9,6 +10,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -17,6 +19,9 @@ import java.util.stream.Stream;
  * its timeouts do not make the driver avoid a host for the application. Thread-safe.
  */
 public final class PoolCopy {
+
+    private static final Set<String> DRIVERS = Set.of(
+            "org.postgresql.Driver", "com.mysql.cj.jdbc.Driver", "com.mysql.jdbc.Driver", "org.mariadb.jdbc.Driver");
 
     private final ConnectionSource application;
     private final HikariDataSource original;
@@ -33,6 +38,7 @@ public final class PoolCopy {
         plan.config().setMaximumPoolSize(application.pool().concurrency());
         plan.config().setConnectionInitSql(original.getConnectionInitSql());
         plan.config().setCatalog(original.getCatalog());
+        plan.config().setSchema(original.getSchema());
         plan.config().setMaxLifetime(original.getMaxLifetime());
         plan.config().setKeepaliveTime(original.getKeepaliveTime());
         this.source = ConnectionSource.openPool(plan, this::connect);
@@ -56,12 +62,13 @@ public final class PoolCopy {
                 .isPresent();
     }
 
-    /** The pool, if its URL describes its connections. A wrapper or a subclass may select another database or role. */
+    /** The pool, if its URL describes its connections. A wrapper, a subclass or another driver may select another database or role. */
     private static Optional<HikariDataSource> plainPool(ConnectionSource application) {
         return application.forOperations() instanceof HikariDataSource pool
                         && pool.getJdbcUrl() != null
                         && pool.getDataSource() == null
                         && pool.getDataSourceClassName() == null
+                        && (pool.getDriverClassName() == null || DRIVERS.contains(pool.getDriverClassName()))
                         && (isOfStarter(pool) || !overridesGetConnection(pool))
                 ? Optional.of(pool)
                 : Optional.empty();
@@ -86,11 +93,17 @@ public final class PoolCopy {
         return !url.equals(original.getJdbcUrl());
     }
 
+    /** Whether the copy has no connection, because the primary has reached a limit of connections. The copy keeps trying by itself. */
+    public boolean isLockedOut() {
+        return source.pool().failure().filter(SqlErrors::isTooManyConnections).isPresent()
+                && source.pool().hikari().orElseThrow().getHikariPoolMXBean().getTotalConnections() == 0;
+    }
+
     /** Applies the settings that the original may change at any time. To be called only for a copy that has reached the primary. */
     public void adoptSettings() {
         HikariDataSource copy = source.pool().hikari().orElseThrow();
         // An open connection keeps the locks working while the server refuses further logins.
-        copy.setMinimumIdle(original.getMinimumIdle() == 0 ? 0 : 1);
+        copy.setMinimumIdle(1);
         String currentUser = original.getUsername();
         if (!Objects.equals(user.getAndSet(currentUser), currentUser)) {
             source.pool().replaceConnections(); // the privileges of a user usually end soon after a rotation

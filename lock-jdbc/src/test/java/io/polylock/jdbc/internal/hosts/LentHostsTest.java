@@ -49,6 +49,15 @@ class LentHostsTest {
     }
 
     @Test
+    void aPrimaryThatHasRestartedIsUsedThroughEitherProxy() throws SQLException {
+        assertThat(hosts.accepts(new Object(), "one", () -> onTimeline("a", 1))).isTrue();
+        assertThat(hosts.accepts(new Object(), "other", () -> onTimeline("a", 1)))
+                .isTrue();
+        assertThat(hosts.accepts(new Object(), "one", () -> Nodes.single(Role.PRIMARY, "restarted", 100, 1)))
+                .isTrue();
+    }
+
+    @Test
     void aFormerPrimaryIsUsedWithAWarningOnceNothingElseIsLent() throws SQLException {
         accepted(writable("a"), writable("b"));
         try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING)) {

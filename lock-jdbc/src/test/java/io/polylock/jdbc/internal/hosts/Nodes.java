@@ -42,7 +42,7 @@ final class Nodes {
                 new Node.Clock(clockLead, clockLead));
     }
 
-    private static Node single(Role role, String server, long start, long timeline) {
+    static Node single(Role role, String server, long start, long timeline) {
         return new Node(role, Node.Commits.ALONE, server, Optional.empty(), "", start, timeline, Node.Clock.UNKNOWN);
     }
 }
