@@ -147,8 +147,8 @@ public final class EngineFixture implements AutoCloseable {
         ManagerLifecycle managerLifecycle = new ManagerLifecycle(engineContext.clock(), Integer.MAX_VALUE);
         WaitQueues waitQueues = new WaitQueues(
                 engineContext.clock(), engineContext.sharedTimer(), EngineSettings.DEFAULTS, Overtime.of(TIMEOUT));
-        LeaseFactory leaseFactory =
-                new LeaseFactory(engineContext, managerLifecycle, waitQueues, new RenewalScheduler(engineContext));
+        RenewalScheduler renewals = new RenewalScheduler(engineContext);
+        LeaseFactory leaseFactory = new LeaseFactory(engineContext, managerLifecycle, waitQueues, renewals);
         return new ActiveLease(
                 engineContext,
                 new Grant(
@@ -158,7 +158,8 @@ public final class EngineFixture implements AutoCloseable {
                         Validity.startingNow(engineContext.clock(), TTL, EngineSettings.DEFAULTS)),
                 LockOptions.DEFAULTS,
                 HandoverSeries.NONE,
-                new LeaseReleaser(engineContext, managerLifecycle, waitQueues, leaseFactory));
+                new LeaseReleaser(engineContext, managerLifecycle, waitQueues, leaseFactory),
+                renewals);
     }
 
     /** Returns a request of another client for the lock. */

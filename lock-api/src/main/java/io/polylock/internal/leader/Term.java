@@ -53,7 +53,8 @@ final class Term {
 
     /** Returns whether the term lasts. After false, it never returns true. */
     synchronized boolean lasts() {
-        if (!over && lease.untilLastThird().compareTo(Duration.ZERO) <= 0) {
+        long leftNanos = lease.untilLastThird().toNanos();
+        if (!over && leftNanos <= 0) {
             end();
             if (!lease.isLost()) {
                 SafeLog.log(
@@ -61,14 +62,21 @@ final class Term {
                         "the leader of lock '" + lease.lockName()
                                 + "' steps down, because its lease was not renewed in time");
             }
+        } else if (!over && lease.hasSeenClockStep()) {
+            checkAfter(Duration.ofNanos(leftNanos)); // the planned check would come too late
         }
         return !over;
     }
 
     private synchronized void scheduleCheck() {
         if (lasts()) {
-            nextCheck = workers.after(lease.untilLastThird(), this::scheduleCheck);
+            checkAfter(lease.untilLastThird());
         }
+    }
+
+    private synchronized void checkAfter(Duration delay) {
+        nextCheck.cancel();
+        nextCheck = workers.after(delay, this::scheduleCheck);
     }
 
     synchronized void end() {

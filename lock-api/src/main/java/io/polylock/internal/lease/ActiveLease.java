@@ -55,6 +55,7 @@ public final class ActiveLease {
     private final OptionalLong fencingToken;
     private final HandoverSeries handoverSeries;
     private final Releaser releaser;
+    private final RenewalScheduler renewals;
 
     private final LeaseState state;
     private final RequestPermit requestPermit;
@@ -68,7 +69,13 @@ public final class ActiveLease {
     private volatile Optional<Thread> holdingThread = Optional.empty();
 
     public ActiveLease(
-            EngineContext context, Grant grant, LockOptions options, HandoverSeries handoverSeries, Releaser releaser) {
+            EngineContext context,
+            Grant grant,
+            LockOptions options,
+            HandoverSeries handoverSeries,
+            Releaser releaser,
+            RenewalScheduler renewals) {
+        this.renewals = renewals;
         this.slot = grant.slot();
         this.request = grant.request();
         this.fencingToken = grant.fencingToken();
@@ -153,11 +160,16 @@ public final class ActiveLease {
                 () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
     }
 
-    /** The timer reports the end of a lease that the wall clock has overtaken, because the caller may hold monitors. */
+    /**
+     * Starts a renewal if a step of the wall clock has shortened the lease. The timer reports the end of a lease that the step has
+     * overtaken, because the caller may hold monitors.
+     */
     Duration remaining() {
         Duration remaining = state.remaining();
         if (remaining.isZero() && state.wasCutShort() && !isOvertaken.getAndSet(true)) {
             scheduleExpiry();
+        } else if (!remaining.isZero() && state.noticeClockStep()) {
+            renewals.schedule(this);
         }
         return remaining;
     }

@@ -84,9 +84,12 @@ public final class LeaseHandle implements Lease {
 
     /** The time until a third of the TTL is left of the validity. Zero or less if that is over or the lease is not held. */
     public Duration untilLastThird() {
-        return isHeld()
-                ? lease.state().remainingValidity().minus(lease.state().ttl().dividedBy(3))
-                : Duration.ZERO;
+        return isHeld() ? lease.state().untilLastThird() : Duration.ZERO;
+    }
+
+    /** Returns whether a step of the wall clock has shortened the lease since its last renewal. */
+    public boolean hasSeenClockStep() {
+        return lease.state().hasSeenClockStep();
     }
 
     /** Ends the lease and its renewals while its holder may still work. The store keeps the lock until the TTL ends. */

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -67,6 +68,10 @@ public final class LeaseState {
     /** The holder has seen that the wall clock ended the validity. That is final, even if the clock goes back. */
     @GuardedBy("this")
     private boolean wasCutShort;
+
+    /** Present from a step of the wall clock to the next renewal: the time until which a leader waits for that renewal. */
+    @GuardedBy("this")
+    private OptionalLong graceAfterStep = OptionalLong.empty();
 
     @GuardedBy("this")
     private final List<Consumer<? super LossCause>> lossActions = new ArrayList<>();
@@ -130,6 +135,28 @@ public final class LeaseState {
         Duration byBothClocks = remainingValidity();
         wasCutShort = byBothClocks.isZero();
         return Durations.min(Duration.ofNanos(nanos), byBothClocks);
+    }
+
+    /** Returns true once if the wall clock has shortened the present validity by more than the drift. */
+    synchronized boolean noticeClockStep() {
+        boolean isNew = graceAfterStep.isEmpty() && validity.unseenNanos(clock) > validity.driftNanos();
+        if (isNew) {
+            graceAfterStep =
+                    OptionalLong.of(clock.nanoTime() + remainingValidity().toNanos() / 10);
+        }
+        return isNew;
+    }
+
+    synchronized boolean hasSeenClockStep() {
+        return graceAfterStep.isPresent();
+    }
+
+    /** If a step of the wall clock has led into the last third, the renewal first gets a tenth of the remaining validity. */
+    synchronized Duration untilLastThird() {
+        long now = clock.nanoTime();
+        long third = options.ttl().toNanos() / 3;
+        long grace = Math.min(graceAfterStep.orElse(now) - now, validity.remainingNanos(now) - third);
+        return Duration.ofNanos(Math.max(remainingValidity().toNanos() - third, grace));
     }
 
     synchronized boolean wasCutShort() {
@@ -224,6 +251,7 @@ public final class LeaseState {
         long marginNanos = remainingValidity().toNanos();
         if (next != Phase.LOST && newValidity.startNanos() - validity.startNanos() >= 0) {
             validity = newValidity;
+            graceAfterStep = OptionalLong.empty();
             renewalUnanswered = false;
         }
         return new Renewal(next, ttl, marginNanos);

@@ -124,7 +124,7 @@ public final class RenewalScheduler {
 
     /**
      * Schedules the next renewal of a lease. The interval counts from the start of the request that granted or renewed
-     * it, as the validity does, so the renewal is due at once after a slow answer.
+     * it, as the validity does, so the renewal is due at once after a slow answer. It is also after a step of the wall clock.
      */
     public void schedule(ActiveLease lease) {
         scheduleWith(lease, key(lease, dueNanos(lease), leaseRenewer.maxBatch(lease)));
@@ -138,7 +138,7 @@ public final class RenewalScheduler {
         long interval = leaseRenewer.intervalNanos(lease);
         long step = Math.max(1, (long)
                 (Long.highestOneBit(interval) * context.settings().renewal().jitter()));
-        long latest = lease.state().validityStartNanos() + interval;
+        long latest = lease.state().validityStartNanos() + (lease.state().hasSeenClockStep() ? 0 : interval);
         return latest - Math.floorMod(latest - roundingOffset, step);
     }
 

@@ -56,7 +56,8 @@ public final class LeaseFactory {
             RequestSender sender) {
         Slot slot = grant.slot();
         LockRequest request = grant.request();
-        ActiveLease lease = new ActiveLease(context, grant, options, attemptContext.handoverSeries(), releaser);
+        ActiveLease lease =
+                new ActiveLease(context, grant, options, attemptContext.handoverSeries(), releaser, renewals);
         Duration remaining = lease.state().remaining();
         if (remaining.isZero() || remaining.compareTo(options.minValidity()) < 0) {
             var unused = releaseOrUndo(sender, slot, request);

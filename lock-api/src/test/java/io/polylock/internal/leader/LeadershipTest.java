@@ -28,6 +28,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The election of leaders, on the virtual clock. */
 class LeadershipTest {
@@ -145,6 +147,33 @@ class LeadershipTest {
 
         assertThat(interrupts).hasSize(1);
         assertThat(leader.isLeader()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8})
+    void aTermSurvivesAStepOfTheClock(int secondsBefore) {
+        Leadership leader = lead();
+        fixture.clock.advance(Duration.ofSeconds(secondsBefore));
+
+        fixture.clock.moveWallClock(Duration.ofSeconds(13));
+
+        for (int second = 0; second < 30; second++) {
+            assertThat(leader.isLeader()).isTrue();
+            fixture.clock.advance(Duration.ofSeconds(1));
+        }
+        assertThat(interrupts).isEmpty();
+    }
+
+    @Test
+    void aTermEndsSoonIfTheRenewalAfterAStepOfTheClockFails() {
+        Leadership leader = lead();
+        cutOffRenewals();
+        fixture.clock.moveWallClock(Duration.ofSeconds(21));
+        assertThat(leader.isLeader()).isTrue();
+
+        fixture.clock.advance(Duration.ofSeconds(1));
+
+        assertThat(interrupts).hasSize(1);
     }
 
     @Test

@@ -18,6 +18,9 @@ final class LeaseWatch {
 
     private final CompletableFuture<LossCause> lost = new CompletableFuture<>();
 
+    /** The end of the lease at the last look, on the monotonic clock. */
+    private long endNanos = System.nanoTime();
+
     LeaseWatch(Lease lease) {
         this.lease = lease;
 
@@ -27,6 +30,23 @@ final class LeaseWatch {
     /** Returns how long the lease lasts if it is not renewed. */
     Duration remaining() {
         return lease.remaining();
+    }
+
+    /**
+     * As {@link #remaining()}. If a step of the wall clock has just cut that below a limit, the manager renews the lease at once, and this
+     * method first gives it a tenth of the remaining time.
+     */
+    Duration remainingAfterClockStep(Duration limit) {
+        Duration remaining = remaining();
+        long graceNanos = Math.min(remaining.toNanos() / 10, endNanos - System.nanoTime() - limit.toNanos());
+        if (remaining.compareTo(limit) < 0 && graceNanos > 0) {
+            lost.thenApply(cause -> true)
+                    .completeOnTimeout(false, graceNanos, TimeUnit.NANOSECONDS)
+                    .join();
+            remaining = remaining();
+        }
+        endNanos = System.nanoTime() + remaining.toNanos();
+        return remaining;
     }
 
     /** The cause of a loss, for persons; empty if the lease is not lost. */

@@ -108,7 +108,7 @@ final class LockedCommand {
     private Duration renewGuard(GuardShell guard, List<ProcessHandle> processes) {
         // The TTL is read first, because an extension makes the lease longer before it.
         Duration percent = percent(1);
-        Duration remaining = watch.remaining();
+        Duration remaining = watch.remainingAfterClockStep(percent.multipliedBy(TERM_AT));
         Duration left = remaining.minus(percent.multipliedBy(TERM_AT));
         if (left.isNegative() || guard.isOverdue()) {
             return Duration.ZERO;
