@@ -98,13 +98,21 @@ public final class Engine {
 
     public Optional<LockHolder> holder(LockName name) {
         try {
-            return firstConnection
-                    .run(Duration.ZERO, noWait -> inspection(name).inspect(name, context.answerWithin()))
-                    .map(holder -> lockHolder(name, holder));
+            return firstConnection.run(Duration.ZERO, noWait -> inspect(name)).map(holder -> lockHolder(name, holder));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LockBackendException(
                     Outcome.NOT_APPLIED, "interrupted before the request for lock '" + name + "'", e);
+        }
+    }
+
+    private Optional<Holder> inspect(LockName name) {
+        long sentNanos = context.nanoTime();
+        try {
+            return inspection(name).inspect(name, context.answerWithin());
+        } catch (LockBackendException e) {
+            firstConnection.requestFailed(e, context.nanoTime() - sentNanos, context.answerWithin());
+            throw e;
         }
     }
 

@@ -17,6 +17,7 @@ import io.polylock.ReleaseOutcome;
 import io.polylock.memory.MemoryLockBackend;
 import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
@@ -102,6 +103,17 @@ class FirstConnectionTest {
         });
 
         assertThat(assertFails(call)).isLessThanOrEqualTo(SHORT_WAIT);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aLateErrorEndsTheTimeWhateverItsMessage(First call) {
+        backend.onAcquire(request -> {
+            pass(TIMEOUT);
+            throw new LockBackendException(Outcome.NOT_APPLIED, "timed out", new IOException("timeout"));
+        });
+
+        assertThat(assertFails(call)).isLessThanOrEqualTo(TIMEOUT);
     }
 
     @ParameterizedTest

@@ -8,7 +8,10 @@ import com.mongodb.MongoSecurityException;
 import com.mongodb.MongoTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Causes;
+import java.io.IOException;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Translates the exceptions of the driver. */
 final class Failures {
@@ -38,6 +41,9 @@ final class Failures {
     /** The errors of a check that cannot run. */
     static final Set<Integer> NOT_OFFERED =
             Set.of(BAD_VALUE, UNAUTHORIZED, COMMAND_NOT_FOUND, COMMAND_NOT_SUPPORTED, NOT_IN_STABLE_API, ATLAS_ERROR);
+
+    /** The driver ends each search for a server with a timeout. Only its message shows a server that has failed in another way. */
+    private static final Pattern FAILED_SERVER = Pattern.compile("exception=\\{(?!(?:(?!address=).)*TimeoutException)");
 
     private Failures() {}
 
@@ -90,6 +96,11 @@ final class Failures {
     private static LockBackendException failed(Outcome outcome, MongoException failure, String place) {
         String reason = failure instanceof MongoCommandException error ? error.getErrorMessage() : failure.getMessage();
         boolean isLate = failure instanceof MongoTimeoutException || failure instanceof MongoExecutionTimeoutException;
+        if (failure instanceof MongoTimeoutException
+                && FAILED_SERVER.matcher(String.valueOf(reason)).find()) {
+            Causes.of(failure)
+                    .addReason(new IOException("a server has refused the connection or answered with an error"));
+        }
         String remedy = isLate && outcome == Outcome.UNKNOWN ? LAG : "";
         return new LockBackendException(outcome, "a request to " + place + " failed: " + reason + remedy, failure);
     }

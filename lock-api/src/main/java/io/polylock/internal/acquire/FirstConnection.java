@@ -11,24 +11,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Lets calls start again while the manager makes its first connection, which includes loading the classes of the store's client. That time
- * begins with the first call. It ends after {@link io.polylock.ManagerOptions#connectWithin}, or with any answer or refusal. A repetition
+ * begins with the first call. It ends after {@link io.polylock.ManagerOptions#connectWithin}, or with any result but silence. A repetition
  * is a call like any other: its requests have new owner tokens, and those without an answer are undone. Thread-safe.
  */
 public final class FirstConnection {
 
     /** The time before a repetition. */
     public static final Duration PAUSE = Duration.ofMillis(200);
-
-    /** Some clients only quote the exception of the socket in their own message. */
-    private static final Pattern UNREACHABLE =
-            Pattern.compile("Connection refused|(Connect|UnknownHost|NoRouteToHost)Exception");
-
-    private static final Pattern TIMEOUT = Pattern.compile("(?i)timed? ?out");
 
     /** A blocking call. */
     public interface Call<T> {
@@ -84,15 +76,18 @@ public final class FirstConnection {
     }
 
     /** A request that fails early has got an error as its answer, unless it has met the timeout of an earlier attempt to connect. */
-    void requestFailed(LockBackendException failure, long tookNanos, Duration timeLimit) {
-        if (!isOver && (isRefusal(failure) || (tookNanos < timeLimit.toNanos() / 2 && !mentions(failure, TIMEOUT)))) {
+    public void requestFailed(LockBackendException failure, long tookNanos, Duration timeLimit) {
+        boolean isEarly = tookNanos < timeLimit.toNanos() / 2;
+        if (!isOver
+                && (!mayBeSilence(failure)
+                        || (isEarly && Causes.of(failure).reasons().noneMatch(FirstConnection::isTimeout)))) {
             answered();
         }
     }
 
     /** Returns false if a repetition could outlast the time. */
     public boolean repeats(LockBackendException failure) {
-        if (!isOver && isRefusal(failure)) {
+        if (!isOver && !mayBeSilence(failure)) {
             answered();
         }
         return !isOver
@@ -102,13 +97,16 @@ public final class FirstConnection {
                         <= longestNanos;
     }
 
-    private static boolean isRefusal(LockBackendException failure) {
-        return failure.outcome() == Outcome.REFUSED || mentions(failure, UNREACHABLE);
+    /** Any exception of the store's client but a timeout shows that the client has been loaded, and has met an error. */
+    private static boolean mayBeSilence(LockBackendException failure) {
+        return failure.outcome() != Outcome.REFUSED
+                && Causes.of(failure)
+                        .reasons()
+                        .allMatch(reason -> reason instanceof LockBackendException || isTimeout(reason));
     }
 
-    private static boolean mentions(Throwable failure, Pattern words) {
-        return Causes.of(failure).chain().stream()
-                .flatMap(cause -> Stream.concat(Stream.of(cause), Stream.of(cause.getSuppressed())))
-                .anyMatch(cause -> words.matcher(cause.toString()).find());
+    /** The timeouts of the JDK and of the clients have no common supertype. */
+    private static boolean isTimeout(Throwable reason) {
+        return reason.getClass().getName().endsWith("TimeoutException");
     }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** A failure and its causes. The chain ends at a cycle. */
 public record Causes(List<Throwable> chain) {
@@ -26,6 +27,23 @@ public record Causes(List<Throwable> chain) {
 
     public Throwable root() {
         return chain.get(chain.size() - 1);
+    }
+
+    /** The root, or else the failures that it collects, on two levels: a quorum has one for each node, and a client one for each address. */
+    public Stream<Throwable> reasons() {
+        return parts().flatMap(part -> of(part).parts());
+    }
+
+    private Stream<Throwable> parts() {
+        Throwable[] parts = root().getSuppressed();
+        return parts.length == 0 ? Stream.of(root()) : Stream.of(parts);
+    }
+
+    /** Gives a {@linkplain #reasons reason} to an exception of a client whose type does not tell it. Does nothing if it has one. */
+    public void addReason(Throwable reason) {
+        if (root().getSuppressed().length == 0) {
+            root().addSuppressed(reason);
+        }
     }
 
     public boolean has(Class<? extends Throwable> type) {

@@ -63,7 +63,10 @@ final class StoreOptions {
             }
             return LockManager.open(
                     text,
-                    ManagerOptions.DEFAULTS.withAnswerWithin(ANSWER_WITHIN).withCloseGrace(Duration.ZERO));
+                    ManagerOptions.DEFAULTS
+                            .withAnswerWithin(ANSWER_WITHIN)
+                            .withConnectWithin(Duration.ofSeconds(10))
+                            .withCloseGrace(Duration.ZERO));
         } catch (IllegalArgumentException e) {
             throw MissingDriver.explain(new ParameterException(line(), String.valueOf(e.getMessage()), e));
         }

@@ -11,9 +11,11 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -33,6 +35,8 @@ public final class SqlErrors {
 
     /** The message of Spring's {@code AbstractRoutingDataSource} on a thread for which it has no target. */
     private static final String NO_ROUTE = "Cannot determine target DataSource";
+
+    private static final String UNABLE_TO_CONNECT = "08001";
 
     private static final String LAG =
             "; if its commits wait for a replica that lags, raise the time limit of requests (ManagerOptions.withAnswerWithin)";
@@ -82,6 +86,9 @@ public final class SqlErrors {
         if (refusal.isPresent()) {
             return refused(refusal.get() + reason(failure), failure);
         }
+        if (Causes.of(failure).root() instanceof SQLException root && (isLoginTimeout(root) || isPoolTimeout(root))) {
+            Causes.of(failure).addReason(new TimeoutException("no connection in time"));
+        }
         String message = "no connection to " + server + reason(failure);
         if (failure instanceof RuntimeException && sqlError(failure).isEmpty()) {
             return new LockBackendException(
@@ -93,6 +100,19 @@ public final class SqlErrors {
     /** A failure to connect that {@link #noConnection} converts into a refusal with this message. */
     public static SQLException unsafeSetup(String message) {
         return new SQLException(message, UNSAFE_SETUP);
+    }
+
+    /**
+     * Whether the driver ended an attempt to connect because login took too long. Another attempt may succeed, because the first
+     * connection of a JVM is slow on a busy machine. PostgreSQL's driver reports it without a cause, unlike a refused connection.
+     */
+    public static boolean isLoginTimeout(SQLException e) {
+        return UNABLE_TO_CONNECT.equals(e.getSQLState()) && e.getCause() == null;
+    }
+
+    /** HikariCP has no SQL state for its timeout unless an attempt to connect has failed. */
+    private static boolean isPoolTimeout(SQLException e) {
+        return e instanceof SQLTransientConnectionException && e.getSQLState() == null;
     }
 
     public static boolean isUnsafeSetup(SQLException failure) {

@@ -14,6 +14,7 @@ import io.polylock.jdbc.internal.hosts.Node.Role;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -247,7 +248,9 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
                 .filter(Objects::nonNull)
                 .min(Comparator.comparing(
                         failure -> String.valueOf(failure.getSQLState()).startsWith("08")))
-                .orElseGet(SinglePrimary::noPrimary);
+                .orElseGet(() -> survey.nodes().isEmpty()
+                        ? new SQLTimeoutException("no host has answered in time")
+                        : noPrimary());
     }
 
     static SQLException twoWritableHosts(String one, String other) {

@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.Causes;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
@@ -16,6 +17,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
@@ -242,6 +244,10 @@ final class ConnectionTemplate {
         try {
             return isUsable(loan, pending) ? Optional.of(execute(loan, pending)) : Optional.empty();
         } catch (LockBackendException e) {
+            if (pending.deadline().hasPassed()) {
+                // The backend closes a connection at the deadline, and the driver then reports only a closed socket.
+                Causes.of(e).addReason(new TimeoutException("no answer in time"));
+            }
             throw e;
         } catch (RuntimeException | Error e) {
             // the driver may have read only part of the answer, for example after a stack overflow

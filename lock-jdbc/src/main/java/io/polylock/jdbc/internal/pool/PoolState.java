@@ -29,7 +29,6 @@ public final class PoolState {
     private static final int MAXIMUM_CONCURRENT = 64;
 
     private static final Duration UNWRAP_TIME = Duration.ofSeconds(2);
-    private static final String UNABLE_TO_CONNECT = "08001";
 
     private final Optional<HikariDataSource> hikari;
 
@@ -143,15 +142,7 @@ public final class PoolState {
     public boolean isConnecting(Deadline patience) {
         return isOwn()
                 && (!patience.hasPassed()
-                        || failure().map(PoolState::isLoginTimeout).orElse(true));
-    }
-
-    /**
-     * Whether the driver ended an attempt to connect because login took too long. Another attempt may succeed, because the first
-     * connection of a JVM is slow on a busy machine. PostgreSQL's driver reports it without a cause, unlike a refused connection.
-     */
-    public static boolean isLoginTimeout(SQLException e) {
-        return UNABLE_TO_CONNECT.equals(e.getSQLState()) && e.getCause() == null;
+                        || failure().map(SqlErrors::isLoginTimeout).orElse(true));
     }
 
     /** The failure that keeps the pool from opening another connection. Empty if it is unknown, or if the pool is full. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.jdbc.internal.pool.PoolState;
+import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.table.LockTable;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,10 +53,10 @@ class PostgresErrorsTest {
     @Test
     void aLoginWithoutAnAnswerIsNoRefusal() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            assertThat(PoolState.isLoginTimeout(failureToConnect(silent.getLocalPort())))
+            assertThat(SqlErrors.isLoginTimeout(failureToConnect(silent.getLocalPort())))
                     .isTrue();
         }
-        assertThat(PoolState.isLoginTimeout(failureToConnect(1))).isFalse();
+        assertThat(SqlErrors.isLoginTimeout(failureToConnect(1))).isFalse();
     }
 
     private static SQLException failureToConnect(int port) {

@@ -3,6 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.Causes;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
@@ -171,6 +172,9 @@ public final class JedisConnectionPool implements ConnectionPool {
         } catch (InterruptedException e) {
             throw RequestFailures.interrupted(place(), e);
         } catch (NoSuchElementException e) {
+            if (e.getCause() == null) {
+                Causes.of(e).addReason(new TimeoutException("no connection in time"));
+            }
             throw e.getCause() instanceof JedisException
                     ? RedisErrors.noConnection(place(), e)
                     : RedisErrors.allInUse(place(), e);
