@@ -81,8 +81,11 @@ public record EngineContext(
                 sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
 
         // The undos must have room for all requests in flight if the connection breaks.
-        ServerLimiters.Limit acquires = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 2);
         ServerLimiters.Limit releases = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 4);
+        ServerLimiters releaseLimiter = new ServerLimiters(store, releases, least, () -> finisher.on(stepPool));
+        // Waiting releases take places from new requests, or a busy store would grant more locks than it releases.
+        ServerLimiters.Limit acquires = (server, unassigned) ->
+                Math.max(least, (undos.room(server) - unassigned) / 2 - releaseLimiter.waitingLocks(server));
         return new EngineContext(
                 store,
                 clock,
@@ -101,7 +104,7 @@ public record EngineContext(
                 new RequestSender(store, Optional.empty()),
                 sender,
                 new ServerLimiters(store, acquires, least, () -> stepPool),
-                new ServerLimiters(store, releases, least, () -> finisher.on(stepPool)));
+                releaseLimiter);
     }
 
     public long nanoTime() {

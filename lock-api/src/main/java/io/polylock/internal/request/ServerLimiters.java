@@ -111,6 +111,12 @@ public final class ServerLimiters {
         }
     }
 
+    /** The number of locks whose requests wait for a place at a server. */
+    public int waitingLocks(String server) {
+        RequestLimiter limiter = limiters.get(server);
+        return limiter == null ? 0 : limiter.waitingLocks();
+    }
+
     private RequestLimiter limiterOf(Slot slot) {
         String server = store.serverOf(slot.storedName());
         return store.asyncRequests(slot.mode()).isPresent()

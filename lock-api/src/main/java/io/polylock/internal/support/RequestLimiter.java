@@ -95,6 +95,11 @@ public final class RequestLimiter {
         }
     }
 
+    /** The number of locks that have a waiting task. */
+    public synchronized int waitingLocks() {
+        return turns.size();
+    }
+
     public synchronized int running() {
         return running;
     }

@@ -20,6 +20,7 @@ import io.polylock.spi.LockBackend;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -82,6 +83,25 @@ class AsyncRequestsTest {
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompletedWithValue(1));
         assertThat(backend.sent).hasValue(400);
         assertThat(held(names(200))).isEmpty();
+    }
+
+    @Test
+    void releasesKeepUpWithGrantsUnderOverload() {
+        AtomicInteger unreleased = new AtomicInteger();
+        for (String name : names(6_000)) {
+            var unused = manager.lock(name)
+                    .acquireAsync(MINUTE)
+                    .thenCompose(lease -> {
+                        unreleased.incrementAndGet();
+                        return lease.releaseAsync();
+                    })
+                    .thenRun(unreleased::decrementAndGet);
+        }
+
+        clock.advance(ROUND_TRIP.multipliedBy(10));
+
+        assertThat(unreleased).hasValueBetween(1, 1_024);
+        clock.advance(MINUTE);
     }
 
     @Test
