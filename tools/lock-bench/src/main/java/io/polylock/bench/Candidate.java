@@ -17,6 +17,8 @@ enum Candidate {
     ASPECT("an aspect on RLock", StoreType.REDIS, Role.LIBRARY, RLockAspect::open),
     FAIR_LOCK("Redisson fair lock", StoreType.REDIS, Role.LIBRARY, RedissonLockClient::fair),
     READ_WRITE_LOCK("Redisson RReadWriteLock", StoreType.REDIS, Role.LIBRARY, RedissonReadWriteClient::open),
+    NESTED_RLOCKS("nested RLocks", StoreType.REDIS, Role.LIBRARY, RedissonAccounts::nested),
+    MULTI_RLOCK("Redisson multi-lock", StoreType.REDIS, Role.LIBRARY, RedissonAccounts::multi),
     SPRING_REDIS("Spring Integration", StoreType.REDIS, Role.LIBRARY, SpringLockClient::onRedis),
     SHEDLOCK_LETTUCE(
             "ShedLock through Lettuce", StoreType.REDIS, Role.NON_WAITING_LIBRARY, ShedLockClient::throughSpring),

@@ -13,6 +13,8 @@ enum Metric {
     SERVED_OF_120("of 120 calls/s", 0),
     SERVED_OF_400("of 400 calls/s", 0),
     SERVED_OF_1600("of 1,600 calls/s", 0),
+    TRANSFERS("transfers/s", 1),
+    CALLS("all calls/s", 1),
     WITH_ROW_LOCKS("`SELECT … FOR UPDATE`", 0),
     WITH_REDIS("locks in Redis", 0),
     WITH_FENCE("locks in Redis and the fence", 0),

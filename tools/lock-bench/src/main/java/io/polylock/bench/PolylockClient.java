@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.redisson.api.RedissonClient;
 
 /** Polylock with its default settings: renewal, fencing tokens and release signals. */
-record PolylockClient(LockManager locks, Runnable closing) implements ReadWriteClient, Rush.Caller {
+record PolylockClient(LockManager locks, Runnable closing)
+        implements ReadWriteClient, Rush.Caller, PopularAccounts.Caller {
 
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
@@ -83,6 +84,14 @@ record PolylockClient(LockManager locks, Runnable closing) implements ReadWriteC
     @Override
     public void runOrTimeOut(String name, Runnable work) throws InterruptedException {
         locks.lock(name).run(Duration.ofMillis(Rush.WAIT_MILLIS), lease -> work.run());
+    }
+
+    @Override
+    public void runWithAll(List<String> names, Runnable work) throws InterruptedException {
+        Leases leases = locks.acquireAll(names, PopularAccounts.WAIT);
+        try (leases) {
+            work.run();
+        }
     }
 
     @Override

@@ -40,6 +40,13 @@ record ResultTable(String title, String description, List<Part> parts) {
                     Workload.RUSH,
                     "Calls arrive at a fixed rate, wait for at most 500 ms, and hold the lock for 10 ms. The store is 2 ms away."
                             + " The figures are the calls served per second."),
+            new ResultTable(
+                    Workload.ACCOUNTS_1.title(),
+                    "120 calls a second arrive for five accounts, three times what the most popular one can serve. Half lock one account,"
+                            + " and half lock two. They wait for at most 2 s, and work for 40 ms. The store is 2 ms away.",
+                    List.of(
+                            new Part(Workload.ACCOUNTS_1, "one manager"),
+                            new Part(Workload.ACCOUNTS_3, "three managers"))),
             of(
                     Workload.TRANSFER,
                     "8 threads read and update two of 1,000 accounts in a transaction, on loopback. The figures are transfers per second."),

@@ -3,15 +3,9 @@ package io.polylock.bench;
 
 import io.polylock.LockTimeoutException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
@@ -59,60 +53,20 @@ record Rush(String url, Duration filling, Duration measured) implements Task {
     @Override
     public Map<Metric, Double> run(Client client) throws Exception {
         client.runner(url).run(Loads.newName(), () -> {}); // opens a connection
-        ExecutorService threads = Executors.newCachedThreadPool();
-        try {
-            Map<Metric, Double> served = new EnumMap<>(Metric.class);
-            for (Map.Entry<Metric, Integer> load : OFFERED.entrySet()) {
-                served.put(load.getKey(), servedPerSecond((Caller) client.runner(url), load.getValue(), threads));
-            }
-            return served;
-        } finally {
-            threads.shutdownNow();
+
+        Map<Metric, Double> served = new EnumMap<>(Metric.class);
+        for (Map.Entry<Metric, Integer> load : OFFERED.entrySet()) {
+            served.put(load.getKey(), servedPerSecond((Caller) client.runner(url), load.getValue()));
         }
+        return served;
     }
 
-    private double servedPerSecond(Caller caller, int offered, ExecutorService threads) throws Exception {
+    private double servedPerSecond(Caller caller, int offered) throws Exception {
         String name = Loads.newName();
-        ExclusionCheck exclusion = new ExclusionCheck();
+        List<ExclusionCheck> exclusion = List.of(new ExclusionCheck());
         AtomicInteger served = new AtomicInteger();
-        long start = System.nanoTime();
-        long length = filling.plus(measured).toNanos();
-        Runnable work = () -> {
-            long elapsed = System.nanoTime() - start;
-            served.addAndGet(elapsed >= filling.toNanos() && elapsed < length ? 1 : 0);
-            hold(exclusion);
-        };
-        List<Future<?>> calls = new ArrayList<>();
-        for (long due = 0; due < length; due += TimeUnit.SECONDS.toNanos(1) / offered) {
-            Pause.until(start + due);
-            calls.add(threads.submit(() -> {
-                caller.runOrTimeOut(name, work);
-                return name;
-            }));
-        }
-        for (Future<?> call : calls) {
-            awaitEnd(call);
-        }
-        return served.get() * 1e9 / measured.toNanos();
-    }
-
-    private static void hold(ExclusionCheck exclusion) {
-        exclusion.enter(OptionalLong.empty());
-        try {
-            Pause.of(WORK);
-        } catch (InterruptedException roundFailed) {
-            Thread.currentThread().interrupt();
-        }
-        exclusion.leave();
-    }
-
-    private static void awaitEnd(Future<?> call) throws Exception {
-        try {
-            call.get(1, TimeUnit.MINUTES);
-        } catch (ExecutionException e) {
-            if (!(e.getCause() instanceof LockTimeoutException)) {
-                throw e;
-            }
-        }
+        Arrivals arrivals = new Arrivals(filling, measured, WORK);
+        arrivals.run(offered, () -> () -> caller.runOrTimeOut(name, () -> arrivals.work(exclusion, served)));
+        return arrivals.perSecond(served);
     }
 }

@@ -15,6 +15,8 @@ enum Workload {
     ACQUIRE_ALL("Several locks with acquireAll"),
     CONTENDED("One contended lock"),
     RUSH("A rush on one lock"),
+    ACCOUNTS_1("Transfers beside deposits"),
+    ACCOUNTS_3("Transfers beside deposits, three managers"),
     TRANSFER("A transfer"),
     UNCONTENDED("An uncontended lock on loopback"),
     UNCONTENDED_DELAYED("An uncontended lock with a delay"),
@@ -77,6 +79,9 @@ enum Workload {
         if (candidate == Candidate.READ_WRITE_LOCK && this != READ_WRITE) {
             return false;
         }
+        if (candidate == Candidate.NESTED_RLOCKS || candidate == Candidate.MULTI_RLOCK) {
+            return this == ACCOUNTS_1 || this == ACCOUNTS_3;
+        }
         if (candidate.isAnnotation()
                 && !Set.of(BUSY, RUSH, UNCONTENDED, UNCONTENDED_DELAYED).contains(this)) {
             return false;
@@ -84,6 +89,7 @@ enum Workload {
         return switch (this) {
             case RUSH -> BY_URL.contains(candidate) || OTHERS_IN_A_RUSH.contains(candidate);
             case TRANSFER -> candidate == Candidate.POLYLOCK_POSTGRES || candidate == Candidate.POLYLOCK_MYSQL;
+            case ACCOUNTS_1, ACCOUNTS_3 -> candidate == Candidate.POLYLOCK_REDIS;
             case BUSY -> candidate.role() != Role.BARE;
             case BUSY_CROWD, BUSY_ASYNC, BUSY_CALL_ASYNC, ACQUIRE_ALL -> candidate.role() == Role.POLYLOCK;
             case CONTENDED -> candidate.waits();
@@ -119,6 +125,8 @@ enum Workload {
     boolean hasWarmUpRound() {
         return isTimed()
                 && this != RUSH
+                && this != ACCOUNTS_1
+                && this != ACCOUNTS_3
                 && this != FIRST_CALL
                 && this != MANAGERS_16_PAUSING
                 && this != MANAGERS_8
@@ -138,6 +146,8 @@ enum Workload {
             case ACQUIRE_ALL -> client.run(Loads.acquireAll(delayed, plan.seconds(0.25)));
             case CONTENDED -> client.run(Loads.contended(direct, 16, plan.seconds(2)));
             case RUSH -> client.run(new Rush(delayed, plan.seconds(1.25), plan.seconds(2)));
+            case ACCOUNTS_1 -> client.run(new PopularAccounts(delayed, 1, plan.seconds(5), plan.seconds(5)));
+            case ACCOUNTS_3 -> client.run(new PopularAccounts(delayed, 3, plan.seconds(5), plan.seconds(5)));
             case TRANSFER -> Transfers.measure(setup, plan.seconds(3));
             case UNCONTENDED -> client.run(Loads.uncontended(direct, plan.seconds(0.6)));
             case UNCONTENDED_DELAYED -> client.run(Loads.uncontended(delayed, plan.seconds(0.25)));

@@ -13,6 +13,7 @@ enum WorkloadSet {
     ACQUIRE_ALL,
     CONTENDED,
     RUSH,
+    ACCOUNTS,
     TRANSFER,
     UNCONTENDED,
     WAITING,
@@ -32,6 +33,7 @@ enum WorkloadSet {
             case CONTENDED -> List.of(Workload.CONTENDED);
             case RUSH -> List.of(Workload.RUSH);
             case UNCONTENDED -> List.of(Workload.UNCONTENDED, Workload.UNCONTENDED_DELAYED);
+            case ACCOUNTS -> List.of(Workload.ACCOUNTS_1, Workload.ACCOUNTS_3);
             case TRANSFER -> List.of(Workload.TRANSFER);
             case WAITING -> List.of(Workload.WAITING);
             case RENEWAL -> List.of(Workload.RENEWAL);

@@ -36,6 +36,10 @@ class BenchIT {
                         assertThat(new Rush(url, Duration.ZERO, Duration.ofMillis(10)).run(client))
                                 .containsOnlyKeys(Rush.OFFERED.keySet());
                     }
+                    if (Workload.ACCOUNTS_1.supports(candidate)) {
+                        assertThat(new PopularAccounts(url, 1, Duration.ZERO, Duration.ofMillis(50)).run(client))
+                                .containsOnlyKeys(Metric.TRANSFERS, Metric.CALLS);
+                    }
                     if (candidate.waits() && !candidate.isAnnotation()) {
                         // fails if two threads hold the lock at the same time
                         assertThat(Loads.contended(store.url(), 4, Duration.ofMillis(100))
