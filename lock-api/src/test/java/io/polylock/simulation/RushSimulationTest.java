@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the calls that a lock serves in a {@link Rush} with those that it serves while few enough wait that none times out. */
 class RushSimulationTest {
@@ -45,6 +46,32 @@ class RushSimulationTest {
     void onAStoreWithFewFeatures(Rush.Kind kind) {
         assertKeepsItsRate(
                 Setup.ofRush(1, List.of(Handover.class, ReleaseSignals.class, AsyncRequests.class)), kind, 1.5, 5);
+    }
+
+    @Tag("gate")
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void transfersAreServedBesideDeposits(int managers) {
+        Bank.Served served = new Bank(SEED, Setup.ofRush(managers, List.of())).run();
+
+        System.out.println(managers + " managers: " + served);
+        assertThat(served.transfers()).isGreaterThan(served.deposits() / (2 * managers));
+        assertThat(served.overtakers()).isZero();
+    }
+
+    @Tag("search")
+    @ParameterizedTest
+    @EnumSource(
+            from = "NO_CONNECTION",
+            to = "PAUSED_THREAD",
+            mode = EnumSource.Mode.EXCLUDE,
+            names = "INTERRUPTED_REQUEST")
+    void theOrderReturnsAfterAFault(Fault fault) {
+        Bank.Served served = new Bank(SEED, Setup.ofRush(1, List.of(), fault)).run();
+
+        System.out.println(fault + ": " + served);
+        assertThat(served.overtakers()).isZero();
+        assertThat(served.transfers()).isPositive();
     }
 
     private static void assertKeepsItsRate(Setup setup, Rush.Kind kind, double... loads) {

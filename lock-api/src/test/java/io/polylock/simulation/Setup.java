@@ -92,8 +92,8 @@ record Setup(
                 Stream.generate(() -> terms(dice)).limit(dice.between(1, 3)).toList());
     }
 
-    /** A healthy store for a {@link Rush}, whose calls differ in their TTLs. */
-    static Setup ofRush(int managers, List<Class<? extends BackendFeature>> missing) {
+    /** A store for a {@link Rush}, whose calls differ in their TTLs. */
+    static Setup ofRush(int managers, List<Class<? extends BackendFeature>> missing, Fault... faults) {
         return new Setup(
                 FEATURES.stream().filter(feature -> !missing.contains(feature)).toList(),
                 Readers.BY_MODE,
@@ -103,8 +103,8 @@ record Setup(
                 Duration.ofMillis(3),
                 Duration.ofSeconds(2),
                 Duration.ZERO,
-                List.of(),
-                1,
+                List.of(faults),
+                5,
                 "none",
                 List.of(),
                 List.of(),

@@ -156,8 +156,7 @@ public final class Calls {
     }
 
     /** Runs the steps of a waiter on the calling thread. */
-    private LeaseHandle await(
-            LockName name, LockOptions options, Duration wait, Waiter.Origin origin, LockClock.Pause pause)
+    LeaseHandle await(LockName name, LockOptions options, Duration wait, Waiter.Origin origin, LockClock.Pause pause)
             throws InterruptedException {
         Waiter waiter = new Waiter(slot(name, options), options, context.nanoTime(), timeOf(wait), pause::wake, origin);
         AcquireSteps steps = newSteps(waiter, wait, context.blockingSender());

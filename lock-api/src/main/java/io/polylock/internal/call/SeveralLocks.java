@@ -2,6 +2,7 @@
 package io.polylock.internal.call;
 
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockException;
 import io.polylock.LockTimeoutException;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.acquire.CallContext;
@@ -12,15 +13,14 @@ import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.AttemptResult;
-import io.polylock.internal.queue.Recipient;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.Futures;
+import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,12 +31,6 @@ import java.util.concurrent.CompletableFuture;
  * To save round trips it asks in {@link AcquireRound}s. After a taken lock these begin with two locks and double, so that few are taken in vain.
  */
 public final class SeveralLocks {
-
-    /** Two rounds at the same time may each get a part of the locks. A shorter wait leaves neither call the time to get the rest. */
-    private static final Duration LEAST_WAIT_FOR_A_ROUND = Duration.ofMillis(100);
-
-    /** Overtime is for free locks. This wait lets the last holder of the same locks finish its releases. */
-    private static final Duration WAIT_IN_OVERTIME = Duration.ofMillis(25);
 
     private final EngineContext context;
     private final CallContext calls;
@@ -57,50 +51,28 @@ public final class SeveralLocks {
         inOrder.stream().findFirst().ifPresent(first -> oneLock.requireRoom(first.name()));
         // A closing manager waits until the call has released the locks that it has so far.
         Object runningCall = new Object();
-        calls.lifecycle().callStarted(runningCall, () -> {});
+        LockClock.Pause pause = context.clock().newPause();
+        calls.lifecycle().callStarted(runningCall, pause::wake);
         try {
-            return calls.firstConnection().run(wait, time -> acquireInOrder(inOrder, time));
+            return calls.firstConnection()
+                    .run(wait, time -> acquireInOrder(inOrder, new CallTime(context, time), pause));
         } finally {
             calls.lifecycle().callEnded(runningCall);
         }
     }
 
-    private List<LeaseHandle> acquireInOrder(List<AcquireRound.Lock> locks, Duration wait) throws InterruptedException {
-        long startNanos = context.nanoTime();
+    private List<LeaseHandle> acquireInOrder(List<AcquireRound.Lock> locks, CallTime time, LockClock.Pause pause)
+            throws InterruptedException {
         List<LeaseHandle> leases = new ArrayList<>();
         try {
             int roundSize = AcquireRound.MOST_LOCKS;
-            long missedNanos = 0; // The time of a round that has missed does not excuse a silent store.
-            Duration overtime = Duration.ZERO;
             while (leases.size() < locks.size()) {
-                long roundStart = context.nanoTime();
-                List<AcquireRound.Lock> next =
-                        locks.subList(leases.size(), Math.min(locks.size(), leases.size() + roundSize));
-                AcquireRound.Result result = runRound(next, wait.plus(overtime), startNanos, leases);
-                if (result.missed().isPresent()) {
-                    missedNanos += context.nanoTime() - roundStart;
-                    roundSize = 1;
+                int end = Math.min(locks.size(), leases.size() + roundSize);
+                AcquireRound.Result round = askForFreeLocks(locks.subList(leases.size(), end), time, leases);
+                if (round.missed().isPresent() || round.kept().isEmpty()) {
+                    leases.add(waitFor(locks.get(leases.size()), time, pause));
                 }
-                if (result.missed().isPresent() || result.kept().isEmpty()) {
-                    AcquireRound.Lock lock = locks.get(leases.size());
-                    Duration remaining = leases.isEmpty() && result.missed().isEmpty()
-                            ? wait
-                            : remainingWait(lock.name(), wait, overtime, startNanos);
-                    Duration before = overtime.isZero()
-                            ? wait.minus(remaining)
-                            : Duration.ofNanos(context.nanoTime() - startNanos);
-                    Duration leastTimeLimit = overtime.isZero()
-                            ? overtime
-                            : context.timeLimit(
-                                    rest(wait.plus(overtime), startNanos).toNanos());
-                    Waiter.Start start = start(before.minusNanos(missedNanos), remaining);
-                    Waiter.Origin origin = new Waiter.Origin(
-                            Recipient.startedAt(context.nanoTime()), Optional.empty(), leastTimeLimit, before, start);
-                    leases.add(oneLock.acquireOnce(
-                            lock.name(), lock.options(), remaining, origin, context.eventPublisher()));
-                    overtime = overtime.isZero() ? overtimeAfter(roundStart, wait, startNanos) : overtime;
-                }
-                roundSize = Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
+                roundSize = round.missed().isPresent() ? 2 : Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
             leases.forEach(LeaseHandle::requireHeld);
             return leases;
@@ -111,68 +83,45 @@ public final class SeveralLocks {
         }
     }
 
-    /** A call that has spent most of its wait on one lock gets overtime for the others. It would otherwise release that lock unused. */
-    private Duration overtimeAfter(long lockStartNanos, Duration wait, long startNanos) {
-        long now = context.nanoTime();
-        long waitNanos = Checks.saturatedNanos(wait);
-        long remainingNanos = waitNanos - (now - startNanos);
-        return waitNanos > 0 && now - lockStartNanos > waitNanos / 2
-                ? Duration.ofNanos(context.overtime().nanosAfterDeadline(waitNanos, 0) + Math.max(0, -remainingNanos))
-                : Duration.ZERO;
-    }
-
     /** Adds the leases of the next locks, as far as they are free. Sends nothing if the time is too short. */
-    private AcquireRound.Result runRound(
-            List<AcquireRound.Lock> next, Duration wait, long startNanos, List<LeaseHandle> leases)
+    private AcquireRound.Result askForFreeLocks(List<AcquireRound.Lock> next, CallTime time, List<LeaseHandle> leases)
             throws InterruptedException {
-        Duration rest = rest(wait, startNanos);
-        if (wait.compareTo(LEAST_WAIT_FOR_A_ROUND) < 0
-                || isNearlyOver(rest)
-                || Thread.currentThread().isInterrupted()) {
+        if (!time.allowsRound() || Thread.currentThread().isInterrupted()) {
             return AcquireRound.Result.NONE;
         }
-        AcquireRound.Result result =
-                new AcquireRound(context, calls).run(next, Durations.min(rest, context.answerWithin()));
-        leases.addAll(result.kept());
-        releaseUnused(result.unused(), rest(wait, startNanos));
+        boolean mayBlameStore = time.nextStart() == Waiter.Start.IN_TIME;
+        AcquireRound.Result round =
+                new AcquireRound(context, calls).run(next, context.timeLimit(Checks.saturatedNanos(time.remaining())));
+        leases.addAll(round.kept());
+        releaseUnused(round.unused(), time.remaining());
+        time.roundEnded(round);
         Interrupts.check("during the request for", next.get(0).name());
-        boolean mayBlameStore = start(wait.minus(rest), rest) == Waiter.Start.IN_TIME;
-        if (result.missed().isPresent()
-                && result.missed().get() instanceof AttemptResult.Failed failed
-                && (failed.failure().outcome() == Outcome.REFUSED
-                        || (mayBlameStore && isNearlyOver(rest(wait, startNanos))))) {
-            LockName missed = next.get(result.kept().size()).name();
-            context.eventPublisher().callEnded(missed, failed.failure(), context.nanoTime() - startNanos);
-            throw failed.failure();
+        if (round.missed().isPresent()
+                && round.missed().get() instanceof AttemptResult.Failed failed
+                && (failed.failure().outcome() == Outcome.REFUSED || (mayBlameStore && time.isNearlyOver()))) {
+            throw published(next.get(round.kept().size()), failed.failure(), time);
         }
-        return result;
+        return round;
     }
 
-    private Waiter.Start start(Duration timeOfEarlierLocks, Duration rest) {
-        boolean isShort = rest.compareTo(context.answerWithin().dividedBy(2)) < 0;
-        return isShort && timeOfEarlierLocks.compareTo(rest) > 0 ? Waiter.Start.LATE : Waiter.Start.IN_TIME;
-    }
-
-    private static boolean isNearlyOver(Duration rest) {
-        return rest.compareTo(LEAST_WAIT_FOR_A_ROUND.dividedBy(2)) < 0;
-    }
-
-    private Duration rest(Duration wait, long startNanos) {
-        return wait.minusNanos(context.nanoTime() - startNanos);
-    }
-
-    /** The time that earlier locks have left for the next one. A wait of zero stays zero, which means one attempt. */
-    private Duration remainingWait(LockName name, Duration wait, Duration overtime, long startNanos) {
-        Duration remaining = overtime.isZero()
-                ? rest(wait, startNanos)
-                : Durations.max(
-                        rest(wait, startNanos), Durations.min(WAIT_IN_OVERTIME, rest(wait.plus(overtime), startNanos)));
-        if (wait.isZero() || remaining.compareTo(Duration.ZERO) > 0) {
-            return wait.isZero() ? wait : remaining;
+    private LeaseHandle waitFor(AcquireRound.Lock lock, CallTime time, LockClock.Pause pause)
+            throws InterruptedException {
+        try {
+            calls.lifecycle().requireOpen();
+            Duration wait = time.waitForNextLock()
+                    .orElseThrow(
+                            () -> LockTimeoutException.ofUsedUpWait(lock.name().value(), time.elapsed()));
+            LeaseHandle lease = oneLock.await(lock.name(), lock.options(), wait, time.origin(), pause);
+            time.waitEnded();
+            return lease;
+        } catch (LockException e) {
+            throw published(lock, e, time);
         }
-        Duration elapsed = Duration.ofNanos(context.nanoTime() - startNanos);
-        context.eventPublisher().timedOut(name, elapsed.toNanos());
-        throw LockTimeoutException.ofUsedUpWait(name.value(), elapsed);
+    }
+
+    private LockException published(AcquireRound.Lock lock, LockException failure, CallTime time) {
+        context.eventPublisher().callEnded(lock.name(), failure, time.elapsed().toNanos());
+        return failure;
     }
 
     /** Continues in the background after a time, at most that of a request. */
@@ -189,7 +138,7 @@ public final class SeveralLocks {
             long startNanos = context.nanoTime();
             List<LeaseHandle> some = leases.subList(next, Math.min(leases.size(), next + AcquireRound.MOST_LOCKS));
             if (!releaseAndAwait(some, patience)) {
-                patience = rest(patience, startNanos);
+                patience = patience.minusNanos(context.nanoTime() - startNanos);
             }
             next += some.size();
         }

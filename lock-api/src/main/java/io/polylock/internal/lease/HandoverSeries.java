@@ -28,11 +28,7 @@ public record HandoverSeries(int handovers, long startNanos) {
 
     /** Returns whether one more hand-over is within the limits. */
     public boolean mayContinue(long nowNanos, EngineSettings engineSettings) {
-        return mayContinue(nowNanos, engineSettings, engineSettings.handovers().maxTime());
-    }
-
-    /** The same with another limit for the time between the first hand-over and the last one. */
-    public boolean mayContinue(long nowNanos, EngineSettings engineSettings, Duration maxTime) {
+        Duration maxTime = engineSettings.handovers().maxTime();
         boolean withinLimits =
                 handovers < engineSettings.handovers().max() && nowNanos - startNanos < maxTime.toNanos();
         return handovers == 0 || withinLimits;

@@ -16,18 +16,19 @@ import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.request.RequestSender;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The calls of one manager that wait for permits, in the order of their arrival. A permit is an exclusive lease on one of several names,
+ * The calls of one manager that wait for permits, in the order in which they began. A permit is an exclusive lease on one of several names,
  * so a lock cannot have more holders than names, and the store keeps no count. Thread-safe: one monitor guards all queues, and
  * waits are started and cancelled outside it.
  *
@@ -62,7 +63,7 @@ public final class PermitQueues {
         final LockOptions options;
 
         /** Each call with the number of grants before it joined. */
-        final Map<PermitCall, Long> calls = new LinkedHashMap<>();
+        final Map<PermitCall, Long> calls = new TreeMap<>(Comparator.comparing(PermitCall::waiter, Waiter.ORDER));
 
         /** The waits that have no grant yet. */
         final Set<SlotWait> waits = new LinkedHashSet<>();

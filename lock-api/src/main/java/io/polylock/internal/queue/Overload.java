@@ -49,6 +49,10 @@ final class Overload {
         mayPostpone = true;
     }
 
+    void answerCameWithinOvertime() {
+        isStoreSlow = false;
+    }
+
     /** The number of calls that have got the lock while this one waited behind them. */
     long grantsAhead(Waiter waiter) {
         return grants - waiter.earlierGrants;

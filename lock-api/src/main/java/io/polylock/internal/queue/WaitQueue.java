@@ -11,13 +11,13 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
+import java.util.TreeSet;
 
 /**
- * The waiters of one manager for one lock, in the order of their arrival. The first one sends the requests for all of
+ * The waiters of one manager for one lock, in the order in which their calls began. The first one sends the requests for all of
  * them, except for the readers that {@link ReaderAdmission} admits. {@link WaitQueues} guards it.
  */
 public final class WaitQueue {
@@ -28,21 +28,22 @@ public final class WaitQueue {
     /** While other managers wait, further hand-overs go only to calls that have waited since before the series. */
     private static final int HANDOVERS_WHILE_OTHERS_WAIT = 3;
 
-    private static final int SERIES_FACTOR_IN_RUSH = 5;
-
     final LockName name;
     final HeadSchedule headSchedule;
     final TimeoutReason timeoutReason = new TimeoutReason();
 
     private final EngineSettings engineSettings;
     private final Overtime overtime;
-    private final Set<Waiter> waiters = new LinkedHashSet<>();
+    private final NavigableSet<Waiter> waiters = new TreeSet<>(Waiter.ORDER);
     private final Turns turns;
     private final ReaderAdmission readers = new ReaderAdmission();
     private final Overload overload = new Overload();
     private Optional<Waiter> asking = Optional.empty();
     private Optional<Subscription> subscription = Optional.empty();
     private Optional<LockClock.Scheduled> plannedRemoval = Optional.empty();
+
+    /** The start of the last request or hand-over for the first waiter. */
+    private long requestStartNanos;
 
     WaitQueue(LockName name, EngineSettings engineSettings, Overtime overtime, Turns turns, LockClock clock) {
         this.name = name;
@@ -52,7 +53,16 @@ public final class WaitQueue {
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
     }
 
-    void add(Waiter waiter) {
+    /** A call that has waited for another lock passes younger calls, except those whose turn has begun or whose time is over. */
+    void add(Waiter waiter, long now) {
+        if (waiters.higher(waiter) != null) {
+            waiters.stream()
+                    .takeWhile(other -> other.hasAsked
+                            || other.state != State.QUEUED
+                            || readers.isAdmitted(other)
+                            || other.remainingNanos(now) <= 0)
+                    .forEach(waiter::stayBehind);
+        }
         waiters.add(waiter);
         overload.joined(waiter);
         planRemoval(Optional.empty());
@@ -85,6 +95,9 @@ public final class WaitQueue {
     /** A waiter has got the lock, by its request or by a hand-over. */
     void granted(Waiter waiter, long now) {
         overload.granted();
+        if (now - requestStartNanos < overtime.nanosAfterDeadline(waiter.waitNanos(), 0)) {
+            overload.answerCameWithinOvertime();
+        }
         if (waiter.slot().isRead()) {
             headSchedule.readerGranted(now);
             readers.granted(waiter);
@@ -126,6 +139,7 @@ public final class WaitQueue {
             for (Waiter late : overload.callsToPostpone(first().orElseThrow(), waiters, now)) {
                 late.wasPostponed = true;
                 waiters.remove(late);
+                late.stayBehind(waiters.last());
                 waiters.add(late);
             }
         }
@@ -138,9 +152,7 @@ public final class WaitQueue {
     }
 
     Optional<Waiter> first() {
-        return waiters.isEmpty()
-                ? Optional.empty()
-                : Optional.of(waiters.iterator().next());
+        return waiters.isEmpty() ? Optional.empty() : Optional.of(waiters.first());
     }
 
     /** Leaves out the waiters whose deadline has passed, because they may already have decided to leave. */
@@ -153,7 +165,7 @@ public final class WaitQueue {
     }
 
     private boolean isFirst(Waiter waiter) {
-        return !waiters.isEmpty() && waiters.iterator().next() == waiter;
+        return !waiters.isEmpty() && waiters.first() == waiter;
     }
 
     /** Returns whether an acquire request of the waiter is in flight. */
@@ -186,6 +198,7 @@ public final class WaitQueue {
             waiter.hasAsked = true;
             readers.requestStarted(waiter);
             asking = Optional.of(waiter);
+            requestStartNanos = now;
             return new WaitStep.Ask(headSchedule.startRequest(waiter.origin().recipient(), now));
         }
         if (hasTime && readers.isAdmitted(waiter)) {
@@ -261,16 +274,10 @@ public final class WaitQueue {
                 && headSchedule.takesTurns()
                 && !turns.assumesDeadManager();
         return firstInTime(now)
-                .filter(next -> series.mayContinue(now, engineSettings, longestSeries(next)))
+                .filter(next -> series.mayContinue(now, engineSettings))
                 .filter(next -> !next.slot().isRead())
                 .filter(next -> !isTurnOver || next.waitedNanos(series.startNanos()) >= 0)
                 .isPresent();
-    }
-
-    /** The end of a series costs a round trip, which an overloaded queue saves while the store reports no other manager. */
-    private Duration longestSeries(Waiter next) {
-        boolean isAloneInRush = overload.affects(next) && headSchedule.hasSignals() && !turns.isShared();
-        return engineSettings.handovers().maxTime().multipliedBy(isAloneInRush ? SERIES_FACTOR_IN_RUSH : 1);
     }
 
     /** Selects the waiter for the next hand-over of a series, unless the queue has a request in flight. */
@@ -280,6 +287,7 @@ public final class WaitQueue {
                 .filter(waiter -> waiter.state == State.QUEUED && asking.isEmpty() && continues(series, now));
         next.ifPresent(waiter -> {
             waiter.state = State.HANDOVER_PENDING;
+            requestStartNanos = now;
             waiter.allow(overtime, now);
         });
         return next;

@@ -86,7 +86,7 @@ public final class WaitQueues {
             if (queue.isEmpty() && !ownLeases.containsKey(waiter.name())) {
                 queue.startWith(waiter, now());
             }
-            queue.add(waiter);
+            queue.add(waiter, now());
             if (waiter.slot().isRead()) {
                 // Admits only this waiter, which runs next, because each other change admits the readers that it
                 // permits.

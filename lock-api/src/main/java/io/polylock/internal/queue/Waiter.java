@@ -8,7 +8,9 @@ import io.polylock.internal.common.Slot;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.spi.LockName;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** A call that waits for a lock. {@link WaitQueues} guards the fields that change. */
 public final class Waiter {
@@ -63,6 +65,13 @@ public final class Waiter {
 
     private static final long FINAL_CHECK_NANOS = Duration.ofMillis(50).toNanos();
 
+    /** The call that began first is served first. Differences are compared, because the clock may overflow. */
+    public static final Comparator<Waiter> ORDER = (one, other) -> one.rankNanos == other.rankNanos
+            ? Long.compare(one.number, other.number)
+            : Long.signum(one.rankNanos - other.rankNanos);
+
+    private static final AtomicLong LAST_NUMBER = new AtomicLong();
+
     private final Slot slot;
     private final LockOptions options;
     private final long startNanos;
@@ -89,6 +98,10 @@ public final class Waiter {
     boolean isAskingAsAdmitted;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
+    /** The start of the call, unless the waiter was moved behind another. */
+    private long rankNanos;
+
+    private long number = LAST_NUMBER.incrementAndGet();
     private boolean finalCheckPlanned;
     private long finalCheckNanos;
     private volatile long overtimeNanos;
@@ -105,6 +118,15 @@ public final class Waiter {
         this.startNanos = startNanos;
         this.waitNanos = Checks.saturatedNanos(wait);
         this.wakeUp = wakeUp;
+        this.rankNanos = startNanos - origin.timeBefore().toNanos();
+    }
+
+    /** Changes the place of this waiter in the {@link #ORDER}, so it must not be in a queue. */
+    void stayBehind(Waiter other) {
+        if (ORDER.compare(this, other) < 0) {
+            rankNanos = other.rankNanos;
+            number = LAST_NUMBER.incrementAndGet();
+        }
     }
 
     /** The waiter for a repetition of the call. */

@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.Leases;
 import io.polylock.LockBackendException;
+import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
+import io.polylock.ManagerOptions;
+import io.polylock.ReleaseOutcome;
 import io.polylock.internal.EngineFixture;
 import io.polylock.internal.ScriptedBackend;
+import io.polylock.memory.MemoryLockBackend;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
@@ -23,8 +28,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AcquireAllTest {
 
@@ -77,6 +85,50 @@ class AcquireAllTest {
         leases.close();
         assertThat(names(engineFixture.backend.releases)).containsExactlyInAnyOrder("c", "b", "a");
         assertThat(held()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void theWaitForASecondLockPassesYoungerCalls(int permits) throws Exception {
+        LockManager manager = engineFixture.manager;
+        DistributedLock second = manager.lock("b").withPermits(permits);
+        Lease ofFirst = engineFixture.acquire(manager.lock("a"));
+        List<Lease> ofSecond = Stream.generate(() -> engineFixture.acquire(second))
+                .limit(permits)
+                .toList();
+        var transfer = engineFixture.clock.fork(() ->
+                manager.acquireAll(List.of("a", "b"), HOUR, lock -> lock.name().equals("b") ? second : lock));
+        engineFixture.clock.advance(Duration.ofSeconds(1));
+        var deposit = second.acquireAsync(HOUR);
+
+        for (Lease lease : List.of(ofFirst, ofSecond.get(0))) {
+            engineFixture.clock.advance(Duration.ofSeconds(1));
+            lease.close();
+        }
+        engineFixture.clock.advance(Duration.ofSeconds(1));
+
+        assertThat(transfer).isCompleted();
+        assertThat(deposit).isNotDone();
+    }
+
+    @Test
+    void aWaitingCallCountsOnceTowardTheLimit() throws Exception {
+        var unused = acquireByOtherClient("a", Duration.ofSeconds(2));
+        LockManager manager = LockManager.of(
+                MemoryLockBackend.of(engineFixture.store),
+                ManagerOptions.DEFAULTS.withClock(engineFixture.clock).withMaxWaitingCalls(2));
+        try {
+            var waiting = engineFixture.clock.fork(() -> manager.acquireAll(NAMES, HOUR));
+            engineFixture.clock.advance(Duration.ofSeconds(1));
+
+            assertThat(manager.lock("free").acquire(HOUR).release()).isEqualTo(ReleaseOutcome.RELEASED);
+            assertThat(waiting).isNotDone();
+        } finally {
+            engineFixture.run(() -> {
+                manager.close();
+                return true;
+            });
+        }
     }
 
     @Test

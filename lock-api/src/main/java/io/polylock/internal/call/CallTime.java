@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.internal.call;
+
+import io.polylock.internal.common.Checks;
+import io.polylock.internal.common.Durations;
+import io.polylock.internal.context.EngineContext;
+import io.polylock.internal.queue.Waiter;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The time of one {@code acquireAll}, which all its locks share. Used by one thread. */
+final class CallTime {
+
+    /** Two rounds at the same time may each get a part of the locks. A shorter wait leaves neither call the time to get the rest. */
+    private static final Duration LEAST_WAIT_FOR_A_ROUND = Duration.ofMillis(100);
+
+    private final EngineContext context;
+    private final Duration wait;
+    private final long startNanos;
+
+    /** The wait and its overtime. */
+    private Duration allowed;
+
+    /** The time of the steps that got their locks. */
+    private Duration spentOnGrants = Duration.ZERO;
+
+    private long stepStartNanos;
+    private boolean hasWaitedLong;
+
+    CallTime(EngineContext context, Duration wait) {
+        this.context = context;
+        this.wait = wait;
+        this.allowed = wait;
+        this.startNanos = context.nanoTime();
+        this.stepStartNanos = startNanos;
+    }
+
+    Duration elapsed() {
+        return Duration.ofNanos(context.nanoTime() - startNanos);
+    }
+
+    /** Negative after the deadline. */
+    Duration remaining() {
+        return allowed.minus(elapsed());
+    }
+
+    boolean allowsRound() {
+        return wait.compareTo(LEAST_WAIT_FOR_A_ROUND) >= 0 && !isNearlyOver();
+    }
+
+    boolean isNearlyOver() {
+        return remaining().compareTo(LEAST_WAIT_FOR_A_ROUND.dividedBy(2)) < 0;
+    }
+
+    /** Empty if the time is over. The first step gets the whole wait, and a wait of zero means one attempt for each lock. */
+    Optional<Duration> waitForNextLock() {
+        return wait.isZero() || stepStartNanos == startNanos
+                ? Optional.of(wait)
+                : Optional.of(remaining()).filter(rest -> rest.compareTo(Duration.ZERO) > 0);
+    }
+
+    /** The wait for the next lock keeps the age of the call, and with it its place before younger calls. */
+    Waiter.Origin origin() {
+        return Waiter.Origin.ofCall(context.nanoTime(), Duration.ZERO, nextStart())
+                .after(elapsed().toNanos());
+    }
+
+    /** If earlier locks have left little time for the next request, a missing answer is a timeout and no failure of the store. */
+    Waiter.Start nextStart() {
+        Duration rest = remaining();
+        boolean isShort = rest.compareTo(context.answerWithin().dividedBy(2)) < 0;
+        return isShort && spentOnGrants.compareTo(rest) > 0 ? Waiter.Start.LATE : Waiter.Start.IN_TIME;
+    }
+
+    void roundEnded(AcquireRound.Result round) {
+        if (round.missed().isPresent()) {
+            var unused = endStep();
+        } else if (!round.kept().isEmpty()) {
+            spentOnGrants = spentOnGrants.plus(endStep());
+        }
+    }
+
+    /** A call that has spent most of its wait on one lock gets overtime for the others, once. It would otherwise release that lock unused. */
+    void waitEnded() {
+        Duration waited = endStep();
+        spentOnGrants = spentOnGrants.plus(waited);
+        hasWaitedLong |= waited.multipliedBy(2).compareTo(wait) > 0;
+        if (hasWaitedLong && allowed.equals(wait)) {
+            long overtime = context.overtime().nanosAfterDeadline(Checks.saturatedNanos(wait), 0);
+            allowed = Durations.max(wait, elapsed().plusNanos(overtime));
+        }
+    }
+
+    private Duration endStep() {
+        long start = stepStartNanos;
+        stepStartNanos = context.nanoTime();
+        return Duration.ofNanos(stepStartNanos - start);
+    }
+}
