@@ -22,6 +22,9 @@ final class StoreOptions {
     /** Longer than the default, because the first request of a process also opens the connection. */
     static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
+/** A first request is repeated for 10 s. The manager starts a repetition only if its whole timeout fits into this time. */
+private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10).plus(ANSWER_WITHIN);
+
     private static final String VARIABLE = "POLYLOCK_URL";
 
     @Spec(Spec.Target.MIXEE)
@@ -65,7 +68,7 @@ final class StoreOptions {
                     text,
                     ManagerOptions.DEFAULTS
                             .withAnswerWithin(ANSWER_WITHIN)
-                            .withConnectWithin(Duration.ofSeconds(10))
+                            .withConnectWithin(CONNECT_WITHIN)
                             .withCloseGrace(Duration.ZERO));
         } catch (IllegalArgumentException e) {
             throw MissingDriver.explain(new ParameterException(line(), String.valueOf(e.getMessage()), e));
