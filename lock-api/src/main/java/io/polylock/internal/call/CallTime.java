@@ -6,7 +6,6 @@ import io.polylock.internal.common.Durations;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.queue.Waiter;
 import java.time.Duration;
-import java.util.Optional;
 
 /** The time of one {@code acquireAll}, which all its locks share. Used by one thread. */
 final class CallTime {
@@ -25,7 +24,6 @@ final class CallTime {
     private Duration spentOnGrants = Duration.ZERO;
 
     private long stepStartNanos;
-    private boolean hasWaitedLong;
 
     CallTime(EngineContext context, Duration wait) {
         this.context = context;
@@ -52,16 +50,39 @@ final class CallTime {
         return remaining().compareTo(LEAST_WAIT_FOR_A_ROUND.dividedBy(2)) < 0;
     }
 
-    /** Empty if the time is over. The first step gets the whole wait, and a wait of zero means one attempt for each lock. */
-    Optional<Duration> waitForNextLock() {
-        return wait.isZero() || stepStartNanos == startNanos
-                ? Optional.of(wait)
-                : Optional.of(remaining()).filter(rest -> rest.compareTo(Duration.ZERO) > 0);
+    boolean hasOvertime() {
+        return !wait.isZero() && !allowed.equals(wait);
+    }
+
+    boolean isOver() {
+        return !getsWholeWait() && remaining().compareTo(Duration.ZERO) <= 0;
+    }
+
+    /** The rest of the wait. It is at least a moment, in which a free lock is still asked for. */
+    Duration waitWithoutOvertime() {
+        return getsWholeWait() ? wait : Durations.max(wait.minus(elapsed()), Duration.ofNanos(1));
+    }
+
+    Duration waitWithOvertime() {
+        return Durations.max(waitWithoutOvertime(), remainingOvertime());
+    }
+
+    /** True for the first step, and for a wait of zero, which means one attempt for each lock. */
+    private boolean getsWholeWait() {
+        return wait.isZero() || stepStartNanos == startNanos;
+    }
+
+    private Duration remainingOvertime() {
+        return hasOvertime() ? Durations.min(overtime(), remaining()) : Duration.ZERO;
+    }
+
+    private Duration overtime() {
+        return Duration.ofNanos(context.overtime().nanosAfterDeadline(Checks.saturatedNanos(wait), 0));
     }
 
     /** The wait for the next lock keeps the age of the call, and with it its place before younger calls. */
     Waiter.Origin origin() {
-        return Waiter.Origin.ofCall(context.nanoTime(), Duration.ZERO, nextStart())
+        return Waiter.Origin.ofCall(context.nanoTime(), remainingOvertime(), nextStart())
                 .after(elapsed().toNanos());
     }
 
@@ -84,10 +105,8 @@ final class CallTime {
     void waitEnded() {
         Duration waited = endStep();
         spentOnGrants = spentOnGrants.plus(waited);
-        hasWaitedLong |= waited.multipliedBy(2).compareTo(wait) > 0;
-        if (hasWaitedLong && allowed.equals(wait)) {
-            long overtime = context.overtime().nanosAfterDeadline(Checks.saturatedNanos(wait), 0);
-            allowed = Durations.max(wait, elapsed().plusNanos(overtime));
+        if (allowed.equals(wait) && waited.multipliedBy(2).compareTo(wait) > 0) {
+            allowed = Durations.max(wait, elapsed()).plus(overtime());
         }
     }
 

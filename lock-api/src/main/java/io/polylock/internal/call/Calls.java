@@ -84,16 +84,11 @@ public final class Calls {
                 .run(wait, attempt));
     }
 
-    /**
-     * Waits on the calling thread as a part of a larger call, which has checked the arguments. The wait is never repeated.
-     *
-     * @param timeouts receives the event about a timeout
-     */
-    public LeaseHandle acquireOnce(
-            LockName name, LockOptions options, Duration wait, Waiter.Origin origin, EventPublisher timeouts)
+    /** Waits on the calling thread for a candidate, which has checked the arguments. The wait is never repeated, and its timeout is no event. */
+    public LeaseHandle acquireOnce(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
         LockClock.Pause pause = context.clock().newPause();
-        return call(name, pause::wake, timeouts, () -> await(name, options, wait, origin, pause));
+        return call(name, pause::wake, EventPublisher.NONE, () -> await(name, options, wait, origin, pause));
     }
 
     /** Waits for the lock without blocking a thread. */

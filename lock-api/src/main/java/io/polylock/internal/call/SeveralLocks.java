@@ -108,13 +108,19 @@ public final class SeveralLocks {
             throws InterruptedException {
         try {
             calls.lifecycle().requireOpen();
-            Duration wait = time.waitForNextLock()
-                    .orElseThrow(
-                            () -> LockTimeoutException.ofUsedUpWait(lock.name().value(), time.elapsed()));
+            if (time.isOver()) {
+                throw LockTimeoutException.ofUsedUpWait(lock.name().value(), time.elapsed());
+            }
+            // Behind a long holder, each call would block its earlier locks for the whole overtime, and get nothing.
+            Duration wait =
+                    calls.waitQueues().isStalled(lock.name()) ? time.waitWithoutOvertime() : time.waitWithOvertime();
             LeaseHandle lease = oneLock.await(lock.name(), lock.options(), wait, time.origin(), pause);
             time.waitEnded();
             return lease;
         } catch (LockException e) {
+            if (time.hasOvertime()) {
+                calls.waitQueues().markStalled(lock.name());
+            }
             throw published(lock, e, time);
         }
     }

@@ -9,7 +9,6 @@ import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.concurrent.CallerLoader;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
-import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.support.SafeLog;
@@ -103,7 +102,7 @@ public final class Candidate {
         try {
             // The timeouts are not published, because it is normal that another candidate leads.
             Waiter.Origin origin = Waiter.Origin.ofCall(context.nanoTime(), Duration.ZERO, Waiter.Start.IN_TIME);
-            return Optional.of(calls.acquireOnce(name, options, WAIT, origin, EventPublisher.NONE));
+            return Optional.of(calls.acquireOnce(name, options, WAIT, origin));
         } catch (InterruptedException e) {
             return Optional.empty();
         } finally {

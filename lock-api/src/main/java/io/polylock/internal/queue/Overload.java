@@ -20,6 +20,7 @@ final class Overload {
     private long timeouts;
     private int readers;
     private boolean isStoreSlow;
+    private long lastSlowAnswer;
 
     /** Set by each grant and each late answer, because a postponement passes the whole queue. */
     private boolean mayPostpone;
@@ -44,13 +45,20 @@ final class Overload {
     }
 
     /** A wait has ended before the answer to its request or hand-over. */
-    void answerCameLate() {
+    void answerCameLate(long now) {
+        answerWasSlow(now);
         isStoreSlow = true;
         mayPostpone = true;
     }
 
-    void answerCameWithinOvertime() {
-        isStoreSlow = false;
+    /** An answer has taken longer than the overtime. */
+    void answerWasSlow(long now) {
+        lastSlowAnswer = now;
+    }
+
+    /** The store counts as slow until it has been fast for a whole wait, because its answers vary. */
+    void answerWasFast(Waiter served, long now) {
+        isStoreSlow &= now - lastSlowAnswer < served.waitNanos();
     }
 
     /** The number of calls that have got the lock while this one waited behind them. */

@@ -95,8 +95,10 @@ public final class WaitQueue {
     /** A waiter has got the lock, by its request or by a hand-over. */
     void granted(Waiter waiter, long now) {
         overload.granted();
-        if (now - requestStartNanos < overtime.nanosAfterDeadline(waiter.waitNanos(), 0)) {
-            overload.answerCameWithinOvertime();
+        if (now - requestStartNanos >= overtime.nanosAfterDeadline(waiter.waitNanos(), 0)) {
+            overload.answerWasSlow(now);
+        } else {
+            overload.answerWasFast(waiter, now);
         }
         if (waiter.slot().isRead()) {
             headSchedule.readerGranted(now);
@@ -124,7 +126,7 @@ public final class WaitQueue {
         if (waiter.remainingNanos(now) <= 0 && (isFirst(waiter) || waiter.wasPostponed)) {
             overload.timedOut();
             if (waiter.state == State.HANDOVER_PENDING) {
-                overload.answerCameLate();
+                overload.answerCameLate(now);
             }
         }
     }
@@ -251,7 +253,7 @@ public final class WaitQueue {
             headSchedule.notGranted(result, now);
         }
         if (result instanceof AttemptResult.Failed failed && failed.evidence() == AttemptResult.Failed.Evidence.WEAK) {
-            overload.answerCameLate();
+            overload.answerCameLate(now);
         }
         waiter.isAskingAsAdmitted = false;
         readers.notGranted(result);

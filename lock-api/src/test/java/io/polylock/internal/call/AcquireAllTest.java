@@ -23,9 +23,11 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -109,6 +111,24 @@ class AcquireAllTest {
 
         assertThat(transfer).isCompleted();
         assertThat(deposit).isNotDone();
+    }
+
+    @Test
+    void transfersBehindALongHolderLeaveTheirFirstLockToDeposits() {
+        var unused = acquireByOtherClient("z", HOUR);
+        Duration wait = Duration.ofSeconds(2);
+        List<CompletableFuture<?>> deposits = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(List.of("a", "z"), wait));
+            engineFixture.clock.advance(Duration.ofMillis(50));
+            deposits.add(engineFixture.manager.lock("a").callAsync(wait, CompletableFuture::completedFuture));
+            engineFixture.clock.advance(Duration.ofMillis(50));
+        }
+        engineFixture.clock.advance(wait.multipliedBy(2));
+
+        assertThat(deposits)
+                .filteredOn(CompletableFuture::isCompletedExceptionally)
+                .hasSizeLessThan(5);
     }
 
     @Test

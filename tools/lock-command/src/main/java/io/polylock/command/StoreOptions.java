@@ -22,8 +22,8 @@ final class StoreOptions {
     /** Longer than the default, because the first request of a process also opens the connection. */
     static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
-/** A first request is repeated for 10 s. The manager starts a repetition only if its whole timeout fits into this time. */
-private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10).plus(ANSWER_WITHIN);
+    /** A first request is repeated for 10 s. The manager starts a repetition only if its whole timeout fits into this time. */
+    private static final Duration CONNECT_WITHIN = Duration.ofSeconds(10).plus(ANSWER_WITHIN);
 
     private static final String VARIABLE = "POLYLOCK_URL";
 
