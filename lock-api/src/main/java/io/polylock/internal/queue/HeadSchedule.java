@@ -79,6 +79,9 @@ final class HeadSchedule {
     /** A new subscription signals a free lock, which is meant for another manager during a pause. */
     private boolean ignoresSignals;
 
+    /** Another program has held the lock. Until this time, its instances are assumed to poll for it. */
+    private long foreignPollsUntil;
+
     HeadSchedule(EngineSettings engineSettings, Turns turns, LockClock clock) {
         this.clock = clock;
         this.engineSettings = engineSettings;
@@ -86,6 +89,7 @@ final class HeadSchedule {
         this.nextRequest = clock.nanoTime();
         this.requestStart = nextRequest;
         this.signalsTrustedUntil = nextRequest;
+        this.foreignPollsUntil = nextRequest;
         this.pollInterval = new PollInterval(polling);
         this.turns = turns;
     }
@@ -198,6 +202,10 @@ final class HeadSchedule {
     private void contended(AttemptResult.Contended answer, long now) {
         Optional<Duration> holderTtl = answer.freeIn();
         roundTripNanos = now - requestStart;
+        if (answer.obstacle() == AttemptResult.Obstacle.FOREIGN_OWNER) {
+            foreignPollsUntil =
+                    now + engineSettings.handovers().shortPausePeriod().toNanos();
+        }
         heldByOtherManager = true;
         turns.otherManagerSeen();
         turns.pauseUsed();
@@ -307,7 +315,9 @@ final class HeadSchedule {
             return;
         }
         handoverSeries = HandoverSeries.NONE;
-        if (reason == WokenBy.SIGNAL) {
+        if (foreignPollsUntil - now > 0) {
+            pauseForForeignPolls(now);
+        } else if (reason == WokenBy.SIGNAL) {
             // The store signalled the release to this manager, so no other manager waits.
             requestAt(now, WokenBy.SIGNAL);
         } else if (hasSignals() || signals == Signals.UNUSED) {
@@ -342,11 +352,22 @@ final class HeadSchedule {
         requestAt(now + Math.max(pause, handovers.pause().toNanos()), WokenBy.LOCAL_RELEASE);
     }
 
+    /** Another program gets no signal, and finds the lock only if the managers leave it free for a part of the time. */
+    private void pauseForForeignPolls(long now) {
+        awaitsOtherManager = true;
+        requestAt(
+                now + Math.min((now - requestStart) / SERIES_PER_PAUSE, BEHIND_FOREIGN_HOLDER.toNanos()),
+                WokenBy.SIGNAL);
+    }
+
     /** The store signalled a release. */
     void signalled(long now) {
         if (!ignoresSignals) {
             turns.pauseUsed();
             requestAfterSignal(now);
+            if (foreignPollsUntil - now > 0) {
+                pauseForForeignPolls(now);
+            }
         }
     }
 
