@@ -22,7 +22,9 @@ import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -94,6 +96,32 @@ class RedissonNameMapperIT {
                 calls.forEach(call ->
                         assertThatIllegalStateException().isThrownBy(call).withMessageContaining("name mapper"));
                 assertThat(withoutTenant.release()).isEqualTo(ReleaseOutcome.RELEASED);
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+
+    @Test
+    void aConstantPrefixLetsNoCallerWaitForAnotherThread() {
+        try (RedisServer server = RedisServer.start()) {
+            Object mapper = new Object();
+            Config config = RedissonFixture.config(server.url());
+            config.setNameMapper(new Prefix(() -> {
+                synchronized (mapper) {
+                    return "app:";
+                }
+            }));
+            RedissonClient client = Redisson.create(config);
+            try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
+                List<CompletableFuture<Lease>> calls;
+                synchronized (mapper) { // only this thread can map a name meanwhile
+                    calls = Stream.of("first", "second")
+                            .map(name -> locks.lock(name).acquireAsync(Duration.ofMinutes(1)))
+                            .toList();
+                }
+
+                assertThat(calls).extracting(call -> call.join().release()).containsOnly(ReleaseOutcome.RELEASED);
             } finally {
                 client.shutdown();
             }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
@@ -12,6 +13,7 @@ import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.Futures;
 import io.polylock.spi.LockClock;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -27,8 +29,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -41,6 +46,20 @@ class FirstCallsIT {
 
     /** Longer than a login may take, and than the last request of a call that is not repeated. */
     private static final Duration SEVERAL_ATTEMPTS = Duration.ofSeconds(7);
+
+    /** Each '@' stands for a host. */
+    private static final List<String> BACKENDS = List.of(
+            "redis://@",
+            "redis+sentinel://@/master",
+            "redis+cluster://@",
+            "redisson://@",
+            "redlock://@,@,@",
+            "jdbc:postgresql://@/shop",
+            "jdbc:postgresql://@,@/shop",
+            "mongodb://@/shop");
+
+    private static final List<String> DRIVERS_OF_MYSQL =
+            List.of("jdbc:mysql://@/shop?user=shop", "jdbc:mariadb://@/shop?user=shop");
 
     private interface Call {
         Object on(LockManager locks) throws Exception;
@@ -79,27 +98,18 @@ class FirstCallsIT {
     @ParameterizedTest
     @EnumSource
     void onEachBackend(Port port) throws IOException {
-        assertFirstCalls(
-                port,
-                "redis://@",
-                "redis+sentinel://@/master",
-                "redis+cluster://@",
-                "redisson://@",
-                "redlock://@,@,@",
-                "jdbc:postgresql://@/shop",
-                "jdbc:postgresql://@,@/shop",
-                "mongodb://@/shop");
+        assertFirstCalls(port, BACKENDS);
     }
 
     @ParameterizedTest
     @EnumSource
     @Tag("mysql")
     void withEachDriverOfMySql(Port port) throws IOException {
-        assertFirstCalls(port, "jdbc:mysql://@/shop?user=shop", "jdbc:mariadb://@/shop?user=shop");
+        assertFirstCalls(port, DRIVERS_OF_MYSQL);
     }
 
-    /** Each '@' stands for a host. The time for the first connection is so long that a repeated call does not end in this test. */
-    private void assertFirstCalls(Port port, String... forms) throws IOException {
+    /**  The time for the first connection is so long that a repeated call does not end in this test. */
+    private void assertFirstCalls(Port port, List<String> forms) throws IOException {
         Map<String, CompletableFuture<Throwable>> failures = new TreeMap<>();
         List<String> hosts = open(port);
         for (String form : forms) {
@@ -127,6 +137,28 @@ class FirstCallsIT {
             assertThat(failures).allSatisfy((call, failure) -> assertThat(failure)
                     .as(call)
                     .isCompletedWithValueMatching(LockBackendException.class::isInstance));
+        }
+    }
+
+    /** Counts the waits of the calling thread. A contended lock inside the JDK's executors causes a few. */
+    @Test
+    @SuppressWarnings("deprecation") // Java 17 has no other id of a thread
+    void asynchronousCallsDoNotBlockTheirCaller() throws IOException {
+        List<String> hosts = open(Port.STAYS_SILENT);
+        LongSupplier waits = () -> ManagementFactory.getThreadMXBean()
+                .getThreadInfo(Thread.currentThread().getId())
+                .getWaitedCount();
+        for (String form : BACKENDS) {
+            LockManager locks = LockManager.open(form.replace("@", "%s").formatted(hosts.toArray()));
+            managers.add(locks);
+            long before = waits.getAsLong();
+
+            List<CompletableFuture<Lease>> calls = IntStream.range(0, 200)
+                    .mapToObj(i -> locks.lock("order " + i).acquireAsync(PATIENCE))
+                    .toList();
+
+            assertThat(waits.getAsLong() - before).as(form).isLessThan(calls.size() / 4);
+            assertThat(calls).as(form).allMatch(call -> call.cancel(false));
         }
     }
 

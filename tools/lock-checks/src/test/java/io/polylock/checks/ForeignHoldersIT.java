@@ -16,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,12 +31,26 @@ class ForeignHoldersIT {
     void onRedis() throws InterruptedException {
         try (RedisServer redis = RedisServer.start()) {
             redis.ask("SET", "lock:foreign", "0123456789abcdef0123456789abcdef", "PX", "600000");
-            redis.ask("HSET", "foreign", "a spin lock", "1");
+            redis.ask("HSET", "foreign", "mode", "read", "a reader of an RReadWriteLock", "1");
             redis.ask("PEXPIRE", "foreign", "600000");
             for (LockMode mode : LockMode.values()) {
                 assertKnowsForeignHolders(redis.url(), mode);
                 assertKnowsForeignHolders(redis.url().replace("redis:", "redisson:"), mode);
             }
+        }
+    }
+
+    @Test
+    void anRLockSignalsItsReleaseAndNeedsNoFastPoll() throws InterruptedException {
+        try (RedisServer redis = RedisServer.start();
+                LockManager locks = TestManagers.open(redis.url().replace("redis:", "redisson:"))) {
+            redis.ask("HSET", "plain", UUID.randomUUID() + ":1", "1");
+            redis.ask("PEXPIRE", "plain", "600000");
+
+            assertThat(locks.lock("plain").tryAcquire()).isEmpty();
+
+            assertThat(locks.feature(ReleaseSignals.class).orElseThrow().hasForeignHolder(new LockName("plain")))
+                    .isFalse();
         }
     }
 

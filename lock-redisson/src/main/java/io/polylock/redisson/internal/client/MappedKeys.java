@@ -2,6 +2,7 @@
 package io.polylock.redisson.internal.client;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.BackendThreads;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -28,11 +30,23 @@ public final class MappedKeys {
     private final BackendThreads threads = new BackendThreads("polylock-redisson", LockClock.system());
     private final Map<LockName, String> known = Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** Whether the last name stayed as it was, as with the default mapper. Such names then need no other thread. */
-    private volatile boolean keepsNames;
+    /** What the mapper has last put around a name on another thread. A key of the same form needs no other thread. */
+    private volatile Optional<Affixes> affixes = Optional.empty();
 
+    private record Affixes(String prefix, String suffix) {
+
+        static Optional<Affixes> of(String name, String key) {
+            int start = key.lastIndexOf(name);
+            return start < 0
+                    ? Optional.empty()
+                    : Optional.of(new Affixes(key.substring(0, start), key.substring(start + name.length())));
+        }
+    }
+
+    /** Maps one name, so that not even the first call waits for another thread. A call reports a failure of the mapper. */
     MappedKeys(Function<LockName, String> mapper) {
         this.mapper = mapper;
+        BestEffort.quietly(() -> of(new LockName("polylock-probe")));
     }
 
     /** Throws {@link IllegalStateException} if the mapper gives the calling thread another key. */
@@ -44,12 +58,14 @@ public final class MappedKeys {
     }
 
     String of(LockName name) {
-        if (keepsNames && mapper.apply(name).equals(name.value())) {
-            return name.value();
+        Optional<String> usual = affixes.map(around -> around.prefix + name.value() + around.suffix)
+                .filter(key -> key.equals(mapper.apply(name)));
+        if (usual.isPresent()) {
+            return usual.get();
         }
         String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name));
         known.put(name, key);
-        keepsNames = key.equals(name.value());
+        affixes = Affixes.of(name.value(), key);
         return key;
     }
 

@@ -81,14 +81,13 @@ public final class LockScripts {
     /** The Lua text that follows the id of a group of readers in the name of its field. */
     static final String GROUP_SUFFIX = "'-0000-0000-0000-000000000000:0'";
 
-    /** A function that gives the reply for an exclusive holder. It is foreign unless the companion names it, or HKEYS is not permitted. */
+    /** A function that gives the reply for an exclusive holder. A hash with one field is a lease or an RLock, which both signal their release. */
     static final String HOLDER_REPLY =
             """
             local function holder_reply()
               local left, size = remaining_ttl(), kind == 'hash' and redis.pcall('hlen', KEYS[1])
-              local fields = type(size) == 'table' and size or size == 1 and redis.pcall('hkeys', KEYS[1]) or {''}
-              local is_own = fields.err or string.match(companion() or '', '^%d+ (%x+) ') == string.sub(fields[1], 1, 8)
-              return (is_own or type(left) == 'table') and left or -1000 - left
+              local signals = size == 1 or type(size) == 'table'
+              return (signals or type(left) == 'table') and left or -1000 - left
             end
             """;
 
