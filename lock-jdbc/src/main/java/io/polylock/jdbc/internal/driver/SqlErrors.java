@@ -205,7 +205,7 @@ public final class SqlErrors {
         return new LockBackendException(
                 Outcome.REFUSED,
                 "this backend supports MySQL, MariaDB and PostgreSQL only, but the data source connects to a database called "
-                        + product);
+                        + product + "; in tests, use the URL memory:test (polylock.url=memory:test in Spring Boot)");
     }
 
     /** Sets the interrupt flag again, because the manager converts it into an {@link InterruptedException}. */
