@@ -41,6 +41,7 @@
     <module>integrations/lock-micrometer</module>
     <module>integrations/lock-shedlock</module>
     <module>integrations/lock-spring-boot-starter</module>
+    <module>integrations/lock-spring-integration</module>
     <module>examples/custom-backend</module>
     <module>examples/transfer-service</module>
     <module>tools/lock-servers</module>

@@ -74,6 +74,11 @@
       </dependency>
       <dependency>
         <groupId>io.polylock</groupId>
+        <artifactId>lock-spring-integration</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.polylock</groupId>
         <artifactId>lock-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -47,6 +47,21 @@
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>
+      <artifactId>lock-spring-integration</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-core</artifactId>
+      <version>7.2.0</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- the record of public names needs only its interfaces -->
+        <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
       <artifactId>lock-spring-boot-starter</artifactId>
       <scope>test</scope>
       <exclusions>

@@ -5,6 +5,7 @@ import io.polylock.internal.Engine;
 import io.polylock.internal.common.Checks;
 import io.polylock.internal.common.LockOptions;
 import io.polylock.internal.common.LockOptions.Renewal;
+import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
@@ -316,6 +317,10 @@ public final class DistributedLock {
      */
     public void extend(Lease lease) {
         engine.extender().extend(lease, name, options);
+    }
+
+    void prolong(LeaseHandle lease) {
+        engine.extender().prolong(lease, options);
     }
 
     /**

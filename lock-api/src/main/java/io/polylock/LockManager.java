@@ -12,8 +12,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -35,14 +33,13 @@ public final class LockManager implements AutoCloseable {
     private final Engine engine;
 
     /** The locks that each thread holds through any {@link ThreadLocks} of this manager. */
-    @SuppressWarnings("ThreadLocalUsage") // the holds of different managers are separate
-    private final ThreadLocal<Map<String, ThreadLocks.Hold>> threadHolds = ThreadLocal.withInitial(HashMap::new);
+    private final HoldTable threadHolds = new HoldTable();
 
     LockManager(Engine engine) {
         this.engine = engine;
     }
 
-    ThreadLocal<Map<String, ThreadLocks.Hold>> threadHolds() {
+    HoldTable threadHolds() {
         return threadHolds;
     }
 

@@ -4,15 +4,11 @@ package io.polylock;
 import io.polylock.internal.concurrent.Interruptible;
 import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.ThreadHolds;
 import java.time.Duration;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -22,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Distributed locks for code that needs a {@link Lock}. They are reentrant: a thread that holds a lock gets it again, and
  * frees it with its last {@code unlock()}. A thread and a name identify a hold, so {@code unlock()} also works on another
- * {@code Lock} object with the same name. All {@code ThreadLocks} of one manager share their holds, and a hold keeps
- * the options with which it began. The lock of a thread that has ended is no longer renewed. Thread-safe.
+ * {@code Lock} object with the same name. All {@code ThreadLocks} of one manager share their holds. A hold keeps
+ * the options with which it began, but one without renewal is extended to the TTL of each nested call, and is never shortened.
+ * The lock of a thread that has ended is no longer renewed. Thread-safe.
  *
  * <pre>{@code
  * ThreadLocks locks = ThreadLocks.of(manager);
@@ -44,8 +41,9 @@ import org.jspecify.annotations.Nullable;
  *       also if the store does not answer. {@code lock} tries again until the store answers.
  *   <li>{@code tryLock} with a short time waits for the answer to its first request, up to the time limit of a request.
  *   <li>The last {@code unlock()} throws {@link LeaseLostException} if the lock was lost, after it has ended the hold.
- *   <li>If a thread has lost the lock and acquires it again, {@code tryLock} returns false once and ends the hold, so
+ *   <li>If a thread has lost the lock and acquires it again, that one call fails. {@code tryLock} returns false and ends the hold, so
  *       that there is nothing left to unlock, and {@code lock} throws {@link LeaseLostException}.
+ *   <li>A nested call throws {@link LockBackendException} if it must extend the hold, and the store does not answer.
  *   <li>A thread that holds a lock gets {@link IllegalStateException} if it locks it again with another number of permits.
  * </ul>
  */
@@ -57,7 +55,7 @@ public final class ThreadLocks {
     private final LockManager manager;
     private final UnaryOperator<DistributedLock> options;
 
-    private final ThreadLocal<Map<String, Hold>> holds;
+    private final HoldTable holds;
 
     private ThreadLocks(LockManager manager, UnaryOperator<DistributedLock> options) {
         this.manager = Objects.requireNonNull(manager, "manager");
@@ -117,50 +115,20 @@ public final class ThreadLocks {
      * @return empty if the thread has nothing to unlock
      */
     public Optional<Lease> lease(String name) {
-        return Optional.ofNullable(holds.get().get(name)).map(hold -> hold.lease);
+        return holds.find(name).map(hold -> hold.lease);
+    }
+
+    /**
+     * Returns whether the current thread holds a lock and has not lost it, as the guard of an {@code unlock()}. Sends no request. After
+     * false, the thread need not unlock, and its next call acquires the lock anew.
+     *
+     * @param name the name of the lock
+     */
+    public boolean isHeldByCurrentThread(String name) {
+        return holds.find(name).filter(Hold::checkHeld).isPresent();
     }
 
     private record BothModes(Lock readLock, Lock writeLock) implements ReadWriteLock {}
-
-    /** A lock that a thread holds, and how often it has acquired it in each mode. */
-    static final class Hold {
-
-        private final LeaseHandle lease;
-        private final int permits;
-        private final Map<LockMode, Integer> counts = new EnumMap<>(LockMode.class);
-
-        private final AtomicInteger users = new AtomicInteger(1);
-        private final Runnable release;
-        private Runnable withdrawal = () -> {};
-
-        Hold(LeaseHandle lease, int permits, Runnable release) {
-            this.lease = lease;
-            this.permits = permits;
-            this.release = release;
-        }
-
-        /** Keeps the lease beyond the last unlock, until the returned step has run. */
-        Runnable share() {
-            users.incrementAndGet();
-            return this::leave;
-        }
-
-        void leave() {
-            if (users.decrementAndGet() == 0) {
-                release.run();
-            }
-        }
-
-        void enter(LockMode mode) {
-            counts.merge(mode, 1, Integer::sum);
-        }
-
-        void exit(LockMode mode) {
-            if (counts.merge(mode, -1, Integer::sum) == 0) {
-                counts.remove(mode);
-            }
-        }
-    }
 
     /** Repeats a call that an interrupt has ended, and keeps the interrupt flag of the thread. */
     private static <T> T uninterruptibly(Interruptible<T> call) {
@@ -195,15 +163,14 @@ public final class ThreadLocks {
             Optional<Hold> hold = holdToEnter();
             if (hold.isEmpty()) {
                 start(lock.acquire(LONGEST_WAIT));
-            } else {
-                hold.get().lease.requireHeld();
-                hold.get().enter(mode());
+            } else if (!enterAgain(hold.get())) {
+                throw hold.get().loss();
             }
         }
 
         @Override
         public boolean tryLock() {
-            return holdToEnter().map(this::enterAgain).orElseGet(() -> {
+            return holdToEnter().map(this::enterAgainOrEnd).orElseGet(() -> {
                 Optional<Lease> lease = uninterruptibly(lock::tryAcquire);
                 lease.ifPresent(this::start);
                 return lease.isPresent();
@@ -217,7 +184,7 @@ public final class ThreadLocks {
             }
             Optional<Hold> hold = holdToEnter();
             if (hold.isPresent()) {
-                return enterAgain(hold.get());
+                return enterAgainOrEnd(hold.get());
             }
             try {
                 start(lock.acquireWithFullFirstAttempt(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
@@ -228,10 +195,25 @@ public final class ThreadLocks {
         }
 
         /** Ends a hold that was lost, because callers do not unlock a lock after a failed {@code tryLock}. */
+        private boolean enterAgainOrEnd(Hold hold) {
+            if (enterAgain(hold)) {
+                return true;
+            }
+            holds.remove(hold);
+            hold.abandon();
+            return false;
+        }
+
+        /** Returns false if the hold is lost. */
         private boolean enterAgain(Hold hold) {
-            if (!hold.lease.isHeld()) {
-                end(hold);
-                BestEffort.quietly(hold::leave); // The result reports the loss.
+            if (hold.hasFixedEnd()) {
+                var unused = Interrupts.defer(() -> {
+                    lock.prolong(hold.lease);
+                    return true;
+                });
+                hold.prolonged();
+            }
+            if (!hold.checkHeld()) {
                 return false;
             }
             hold.enter(mode());
@@ -240,12 +222,12 @@ public final class ThreadLocks {
 
         @Override
         public void unlock() {
-            Hold hold = hold().filter(held -> held.counts.containsKey(mode()))
+            Hold hold = holds.find(lock.name())
+                    .filter(held -> held.isEntered(mode()))
                     .orElseThrow(() -> new IllegalMonitorStateException("this thread does not hold " + lock));
-            hold.exit(mode());
-            if (hold.counts.isEmpty()) {
-                end(hold);
-                hold.leave();
+            if (hold.exit(mode())) {
+                holds.remove(hold);
+                hold.end();
             }
         }
 
@@ -256,9 +238,10 @@ public final class ThreadLocks {
 
         /** Refuses a hold with other permits, because one of several permits would pass for an exclusive lock. */
         private Optional<Hold> holdToEnter() {
-            hold().ifPresent(held -> requireUsable(held.lease, held.permits));
-            return hold().or(() ->
-                    ThreadHolds.OF_ANNOTATIONS.find(manager, lock.name()).map(this::share));
+            Optional<Hold> hold = holds.toEnter(lock.name());
+            hold.ifPresent(held -> requireUsable(held.lease, held.permits));
+            return hold.or(
+                    () -> ThreadHolds.OF_ANNOTATIONS.find(manager, lock.name()).map(this::share));
         }
 
         /** A lost lease gets no hold that the thread would have to end. */
@@ -266,7 +249,7 @@ public final class ThreadLocks {
             requireUsable(offer.lease(), offer.permits());
             LeaseHandle lease = (LeaseHandle) offer.lease();
             return lease.isHeld()
-                    ? add(new Hold(lease, offer.permits(), offer.sharing().get()))
+                    ? holds.add(new Hold(lease, offer.permits(), offer.sharing().get()), manager)
                     : new Hold(lease, offer.permits(), () -> {});
         }
 
@@ -286,30 +269,12 @@ public final class ThreadLocks {
             return lock.options().mode();
         }
 
-        private Optional<Hold> hold() {
-            return Optional.ofNullable(holds.get().get(lock.name()));
-        }
-
         private void start(Lease lease) {
             LeaseHandle handle = (LeaseHandle) lease;
             handle.bindTo(Thread.currentThread());
-            add(new Hold(handle, lock.options().permits(), handle::close)).enter(mode());
-        }
-
-        private Hold add(Hold hold) {
-            holds.get().put(lock.name(), hold);
-            hold.withdrawal = ThreadHolds.OF_THREAD_LOCKS.add(
-                    manager, new ThreadHolds.Offer(hold.lease, hold.permits, hold::share));
-            return hold;
-        }
-
-        private void end(Hold hold) {
-            hold.withdrawal.run();
-            Map<String, Hold> ofThread = holds.get();
-            ofThread.remove(lock.name());
-            if (ofThread.isEmpty()) {
-                holds.remove();
-            }
+            holds.add(new Hold(handle, lock.options().permits(), handle::close), manager)
+                    .enter(mode());
+            holds.forgetAfterLoss(handle);
         }
 
         private ThreadLocks source() {

@@ -5,15 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.DistributedLock;
+import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.ThreadLocks;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Ownership;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -221,6 +226,67 @@ class ThreadLocksTest {
         engineFixture.clock.advance(EngineFixture.TTL);
         assertThatThrownBy(lock::lock).isInstanceOf(LeaseLostException.class);
         assertThatThrownBy(lock::unlock).isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    void aLossFailsOneCallAndStillReachesTheOuterUnlock() {
+        lock.lock();
+        engineFixture.store.evict(EngineFixture.NAME);
+        engineFixture.clock.advance(EngineFixture.TTL);
+        assertThatThrownBy(lock::lock).isInstanceOf(LeaseLostException.class);
+
+        lock.lock();
+        assertThat(isTaken()).isTrue();
+        lock.unlock();
+
+        assertThat(isTaken()).isFalse();
+        assertThatThrownBy(lock::unlock).isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    void aNestedCallWithRenewalRenewsAFixedHoldUntilItsUnlock() {
+        fixed(each -> each).lock(EngineFixture.NAME).lock();
+        lock.lock();
+        engineFixture.clock.advance(Duration.ofMinutes(5));
+        assertThat(isTaken()).isTrue();
+
+        lock.unlock();
+        engineFixture.clock.advance(EngineFixture.TTL);
+
+        assertThat(isTaken()).isFalse();
+    }
+
+    @Test
+    void aNestedCallDoesNotRestartTheMaximumHold() {
+        Lock limited = fixed(each -> each.withMaxHold(Duration.ofSeconds(12))).lock(EngineFixture.NAME);
+        limited.lock();
+        engineFixture.clock.advance(Duration.ofSeconds(7));
+
+        limited.lock();
+
+        assertThat(locks.lease(EngineFixture.NAME).orElseThrow().remaining()).isEqualTo(Duration.ofSeconds(5));
+    }
+
+    @Test
+    void locksThatAreLeftToExpireDoNotStayInTheHeap() {
+        List<WeakReference<Lease>> leases = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            fixed(each -> each).lock("message " + i).lock();
+            leases.add(new WeakReference<>(locks.lease("message " + i).orElseThrow()));
+        }
+        engineFixture.clock.advance(EngineFixture.TTL);
+
+        lock.lock();
+        lock.unlock();
+        System.gc();
+
+        assertThat(leases.stream().filter(lease -> !lease.refersTo(null))).hasSizeLessThanOrEqualTo(64);
+    }
+
+    private ThreadLocks fixed(UnaryOperator<DistributedLock> options) {
+        return ThreadLocks.of(
+                engineFixture.manager,
+                each -> options.apply(each.withTtl(Duration.ofSeconds(10)).withoutRenewal()));
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package com.example.migrating;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.baomidou.lock.LockInfo;
@@ -9,12 +10,13 @@ import com.baomidou.lock.executor.RedisTemplateLockExecutor;
 import com.baomidou.lock.spring.boot.autoconfigure.Lock4jProperties;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockManager;
-import io.polylock.ThreadLocks;
+import io.polylock.integration.PolylockLockRegistry;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.shedlock.MigratingLockProvider;
 import io.polylock.shedlock.PolylockLockProvider;
+import io.polylock.spring.CurrentLease;
 import io.polylock.spring.Locked;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +46,7 @@ import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
@@ -70,7 +73,7 @@ class MigratingIT {
     static class Stock {
 
         // snippet: from-rlock-after
-        @Locked(key = "'stock:' + #id", waitFor = "30s") // without a value, the key is the whole name
+        @Locked(key = "'stock:' + #id.toString()", waitFor = "30s") // without a value, the key is the whole name
         public void change(long id, Runnable work) {
             work.run();
         }
@@ -98,6 +101,63 @@ class MigratingIT {
             });
         } finally {
             redisson.shutdown();
+        }
+    }
+
+    enum Size {
+        LARGE;
+
+        @Override
+        public String toString() {
+            return "L";
+        }
+    }
+
+    @EnableAutoConfiguration
+    static class Names {
+
+        @Locked(key = "'stock:' + #id.toString()")
+        public String asInTheManual(Object id) {
+            return CurrentLease.get().lockName();
+        }
+
+        @Locked(key = "'stock:' + #id")
+        public String withoutToString(Object id) {
+            return CurrentLease.get().lockName();
+        }
+    }
+
+    @Test
+    void onlyToStringKeepsTheNameThatAnAspectGaveToAListOrAnEnum() {
+        try (var application = SpringApplication.run(Names.class, "--polylock.url=memory:names")) {
+            Names names = application.getBean(Names.class);
+
+            assertThat(List.<Object>of(List.of(1, 2), Size.LARGE)).allSatisfy(id -> assertThat(names.asInTheManual(id))
+                    .isEqualTo("stock:" + id)
+                    .isNotEqualTo(names.withoutToString(id)));
+        }
+    }
+
+    @Test
+    void fromATableWithoutAnOwner() throws Exception {
+        try (PostgresServer database = PostgresServer.start();
+                HikariDataSource pool = new HikariDataSource();
+                LockManager locks = TestManagers.open(database.url() + "&polylock.createTable=true")) {
+            pool.setJdbcUrl(database.url());
+            JdbcTemplate sql = new JdbcTemplate(pool);
+            sql.execute("CREATE TABLE locks (resource bigint PRIMARY KEY)");
+            Deployment.Instance old = (id, work) -> {
+                if (sql.update("INSERT INTO locks VALUES (?) ON CONFLICT DO NOTHING", id) == 1) {
+                    work.run();
+                    sql.update("DELETE FROM locks WHERE resource = ?", id);
+                }
+            };
+            Deployment.Instance next = instanceOn(new PolylockLockRegistry(locks));
+            Deployment.Instance both = (id, work) -> old.change(
+                    id, () -> assertThatCode(() -> next.change(id, work)).doesNotThrowAnyException());
+
+            Deployment.assertSharesTheLock("a table without an owner, first step", old, both);
+            Deployment.assertSharesTheLock("a table without an owner, second step", both, next);
         }
     }
 
@@ -151,8 +211,7 @@ class MigratingIT {
             // snippet: from-redis-registry
             RedisLockRegistry before = new RedisLockRegistry(connections, "shop");
 
-            ThreadLocks threadLocks = ThreadLocks.of(locks); // on redis://host:6379?prefix=shop:
-            LockRegistry<Lock> after = key -> threadLocks.lock(key.toString());
+            LockRegistry<Lock> after = new PolylockLockRegistry(locks); // on redis://host:6379?prefix=shop:
             // end
             Deployment.assertSharesTheLock("RedisLockRegistry", instanceOn(before), instanceOn(after));
             before.destroy();
@@ -170,10 +229,10 @@ class MigratingIT {
                             new ClassPathResource("org/springframework/integration/jdbc/schema-postgresql.sql"))
                     .execute(pool);
             JdbcLockRegistry registry = registryOn(pool);
-            ThreadLocks threadLocks = ThreadLocks.of(locks);
+
             Deployment.Instance both = (id, work) -> {
                 // snippet: both-locks
-                LockRegistry<Lock> next = key -> threadLocks.lock(key.toString());
+                LockRegistry<Lock> next = new PolylockLockRegistry(locks);
                 String name = "stock:" + id;
                 registry.executeLocked(
                         name,

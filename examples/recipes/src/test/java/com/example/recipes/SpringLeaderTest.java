@@ -4,16 +4,14 @@ package com.example.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockManager;
-import io.polylock.ThreadLocks;
+import io.polylock.integration.PolylockLockRegistry;
 import io.polylock.servers.testing.Eventually;
 import java.time.Duration;
-import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
-import org.springframework.integration.support.locks.LockRegistry;
 
 /** Spring Integration elects one of two machines, and the other one after the first has lost its lock or stops. */
 @Tag("gate")
@@ -28,8 +26,7 @@ class SpringLeaderTest {
 
     // snippet: spring-leader
     static LockRegistryLeaderInitiator initiator(LockManager locks, String machine) {
-        ThreadLocks threadLocks = ThreadLocks.of(locks, lock -> lock.withTtl(Duration.ofSeconds(3)));
-        LockRegistry<Lock> registry = key -> threadLocks.lock(key.toString());
+        var registry = new PolylockLockRegistry(locks, lock -> lock.withTtl(Duration.ofSeconds(3)));
         return new LockRegistryLeaderInitiator(registry, new DefaultCandidate(machine, "leaders/reports"));
     }
     // end

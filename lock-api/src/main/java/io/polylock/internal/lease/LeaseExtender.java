@@ -11,6 +11,7 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongUnaryOperator;
 
 /** Renews a lease on the calling thread and gives it other options. Thread-safe. */
 public final class LeaseExtender {
@@ -36,21 +37,40 @@ public final class LeaseExtender {
                     "lock '" + name + "' has the mode " + options.mode() + ", and cannot extend the " + lease
                             + ": a lease keeps its mode, so release it and acquire the lock again");
         }
-        ActiveLease active = handle.activeLease();
-        if (!handle.isLost()) {
-            try {
-                renewWithPermit(active, options);
-                renewalScheduler.schedule(active);
-            } catch (RuntimeException | Error e) {
-                // A renewal that was due in the meantime has skipped this lease.
-                renewalScheduler.scheduleRetries(List.of(active), 1);
-                throw e;
-            }
+        if (!handle.isLost()) { // Half of the time is left for a renewal after a lost answer.
+            renew(handle.activeLease(), options, remaining -> remaining / 2);
         }
         handle.requireHeld();
     }
 
-    private void renewWithPermit(ActiveLease lease, LockOptions options) {
+    /** Lets a lease last at least as long as a new one with these options would. Leaves it to the caller to report a loss. */
+    public void prolong(LeaseHandle handle, LockOptions nested) {
+        ActiveLease active = handle.activeLease();
+        try {
+            active.state()
+                    .optionsToCover(nested)
+                    .filter(options -> handle.isHeld())
+                    .ifPresent(options -> renew(active, options, remaining -> Long.MAX_VALUE));
+        } catch (LockBackendException e) {
+            if (handle.isHeld()) {
+                throw e;
+            }
+        }
+    }
+
+    /** @param longest gives the most nanoseconds of the request for those that the lease has left */
+    private void renew(ActiveLease lease, LockOptions options, LongUnaryOperator longest) {
+        try {
+            renewWithPermit(lease, options, longest);
+            renewalScheduler.schedule(lease);
+        } catch (RuntimeException | Error e) {
+            // A renewal that was due in the meantime has skipped this lease.
+            renewalScheduler.scheduleRetries(List.of(lease), 1);
+            throw e;
+        }
+    }
+
+    private void renewWithPermit(ActiveLease lease, LockOptions options, LongUnaryOperator longest) {
         if (!lease.requestPermit().take(context.answerWithin())) {
             throw new LockBackendException(
                     Outcome.NOT_APPLIED,
@@ -58,8 +78,9 @@ public final class LeaseExtender {
                             + "' was not extended, because its last request has no answer yet");
         }
         try {
-            // Leaves time for a renewal after a lost answer.
-            Duration timeLimit = context.timeLimit(lease.state().remainingNanos() / 2);
+
+            Duration timeLimit =
+                    context.timeLimit(longest.applyAsLong(lease.state().remainingNanos()));
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit);
             Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
             lease.extensionSent(request);

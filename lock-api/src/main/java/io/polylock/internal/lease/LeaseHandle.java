@@ -118,9 +118,23 @@ public final class LeaseHandle implements Lease {
      */
     public void requireHeld() {
         if (!isHeld()) {
-            lease.loseIfExpired(); // The timer may not have found the cause yet.
-            throw new LeaseLostException(lockName(), lossCause().orElse(LossCause.EXPIRED));
+            throw loss();
         }
+    }
+
+    /** The exception for a lease that is not held. */
+    public LeaseLostException loss() {
+        lease.loseIfExpired(); // The timer may not have found the cause yet.
+        return new LeaseLostException(lockName(), lossCause().orElse(LossCause.EXPIRED));
+    }
+
+    public boolean isRenewed() {
+        return lease.state().isRenewed();
+    }
+
+    /** Lets the lease end with its present validity. */
+    public void stopRenewal() {
+        lease.state().stopRenewal();
     }
 
     @Override

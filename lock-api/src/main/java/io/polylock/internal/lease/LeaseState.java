@@ -116,6 +116,33 @@ public final class LeaseState {
         return options.ttl();
     }
 
+    synchronized boolean isRenewed() {
+        return options.renewal() == LockOptions.Renewal.AUTOMATIC;
+    }
+
+    synchronized void stopRenewal() {
+        options = options.withRenewal(LockOptions.Renewal.NONE);
+        nextRenewal.cancel();
+    }
+
+    /** The options that also give a nested call its TTL and its renewal, and keep the ends of both holds. Empty if the lease covers that call. */
+    synchronized Optional<LockOptions> optionsToCover(LockOptions nested) {
+        Duration left = remainingValidity().plusNanos(validity.driftNanos());
+        boolean startsRenewal = nested.renewal() == LockOptions.Renewal.AUTOMATIC && !isRenewed();
+        boolean isCovered = (isRenewed() ? options.ttl() : left).compareTo(nested.ttl()) >= 0;
+        if (isCovered && !startsRenewal) {
+            return Optional.empty();
+        }
+        return Optional.of(new LockOptions(
+                Durations.max(nested.ttl(), left),
+                startsRenewal ? nested.renewal() : options.renewal(),
+                options.maxHold().map(longest -> Duration.ofNanos(Math.max(1, remainingHoldNanos(clock.nanoTime())))),
+                remainingMinHold(),
+                Duration.ZERO,
+                options.permits(),
+                options.mode()));
+    }
+
     /** Counts the minimum and maximum hold of other options from a request that the store has just confirmed, unless the lease is over. */
     synchronized void restart(LockOptions newOptions, long sentNanos) {
         if (phase == Phase.HELD && causeIfExpired().isEmpty()) {

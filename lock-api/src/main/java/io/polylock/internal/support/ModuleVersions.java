@@ -24,6 +24,7 @@ public final class ModuleVersions {
             "lock-tck",
             "lock-micrometer",
             "lock-shedlock",
+            "lock-spring-integration",
             "lock-spring-boot-starter");
 
     private static final ClassValue<Optional<String>> MISMATCH = new ClassValue<>() {

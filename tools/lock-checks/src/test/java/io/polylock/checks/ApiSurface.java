@@ -3,6 +3,7 @@ package io.polylock.checks;
 
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.polylock.integration.PolylockLockRegistry;
 import io.polylock.micrometer.PolylockMetrics;
 import io.polylock.servers.LockServer;
 import io.polylock.shedlock.PolylockLockProvider;
@@ -62,14 +63,14 @@ final class ApiSurface {
                 lines.addAll(lines(type));
             }
         }
-        starterTypes().forEach(type -> lines.addAll(lines(type)));
+        springTypes().forEach(type -> lines.addAll(lines(type)));
         return lines;
     }
 
-    /** The starter has no module descriptor, so all its packages count, except the internal ones. */
-    private static Stream<Class<?>> starterTypes() {
+    /** The modules for Spring have no module descriptor, so all their packages count, except the internal ones. */
+    private static Stream<Class<?>> springTypes() {
         return new ClassFileImporter()
-                .importPackagesOf(Locked.class).stream()
+                .importPackagesOf(Locked.class, PolylockLockRegistry.class).stream()
                         .filter(type -> !isInternal(type.getPackageName()))
                         .filter(type -> type.getModifiers().contains(JavaModifier.PUBLIC)
                                 || type.getModifiers().contains(JavaModifier.PROTECTED))

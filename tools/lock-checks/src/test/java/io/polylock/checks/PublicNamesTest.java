@@ -54,6 +54,7 @@ class PublicNamesTest {
                 "lock-tck",
                 "integrations/lock-micrometer",
                 "integrations/lock-shedlock",
+                "integrations/lock-spring-integration",
                 "integrations/lock-spring-boot-starter"
             })
     void aBuildFindsEveryArtifactAndItsVersionInTheBom(String module) throws IOException {

@@ -171,6 +171,19 @@ class MigrationIT {
         assertThat(old.renew(NAME, "old")).isFalse();
     }
 
+    /** The reason why the page demands an owner column. */
+    @Test
+    void aHolderThatWritesNoOwnerDoesNotExcludePolylock() {
+        LockRequest earlier = fresh(NAME);
+        assertThat(token(backend.tryAcquire(earlier))).isPositive();
+        assertThat(backend.release(earlier)).isEqualTo(Ownership.HELD);
+        try (Admin admin = Admin.of(server)) {
+            admin.run("UPDATE public.locks SET expires_at = now() + interval '1 hour'");
+        }
+
+        assertThat(token(backend.tryAcquire(fresh(NAME)))).isPositive();
+    }
+
     @Test
     void everyOperationWorksOnTheMigratedTable() throws Exception {
         assertThat(old.release("held before", "old")).isTrue();

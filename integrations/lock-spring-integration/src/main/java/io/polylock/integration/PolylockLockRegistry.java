@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.integration;
+
+import io.polylock.DistributedLock;
+import io.polylock.Lease;
+import io.polylock.LeaseLostException;
+import io.polylock.LockManager;
+import io.polylock.ThreadLocks;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.function.UnaryOperator;
+import org.springframework.integration.support.locks.ExpirableLockRegistry;
+import org.springframework.integration.support.locks.RenewableLockRegistry;
+import org.springframework.scheduling.TaskScheduler;
+
+/**
+ * A lock registry for Spring Integration 6 and 7. Its locks are those of {@link ThreadLocks}, and the text of a key is the name of its
+ * lock. By default the manager renews each lock until it is unlocked. Thread-safe.
+ */
+public final class PolylockLockRegistry implements ExpirableLockRegistry<Lock>, RenewableLockRegistry<Lock> {
+
+    private final LockManager manager;
+    private final UnaryOperator<DistributedLock> options;
+    private final ThreadLocks locks;
+
+    /** The leases of all threads, because a scheduler may renew the lock of another thread. */
+    private final Map<String, Lease> leases = new ConcurrentHashMap<>();
+
+    /**
+     * Creates a registry with the default options.
+     *
+     * @param manager acquires the locks; the caller closes it
+     */
+    public PolylockLockRegistry(LockManager manager) {
+        this(manager, UnaryOperator.identity());
+    }
+
+    /**
+     * Creates a registry with options.
+     *
+     * @param manager acquires the locks; the caller closes it
+     * @param options sets the options of each lock, for example {@code lock -> lock.withTtl(ttl).withoutRenewal()} for a fixed expiry
+     */
+    public PolylockLockRegistry(LockManager manager, UnaryOperator<DistributedLock> options) {
+        this.locks = ThreadLocks.of(manager, options);
+        this.manager = manager;
+        this.options = options;
+    }
+
+    @Override
+    public Lock obtain(Object lockKey) {
+        String name = lockKey.toString();
+        return new RegisteredLock(locks.lock(name), name, this);
+    }
+
+    /**
+     * Renews a lock that any thread holds through this registry.
+     *
+     * @throws IllegalStateException if the lock is not held, or is lost
+     */
+    @Override
+    public void renewLock(Object lockKey) {
+        extend(options.apply(manager.lock(lockKey.toString())));
+    }
+
+    /** As {@link #renewLock(Object)}, with another TTL. The store never shortens the TTL that the lock has. */
+    @Override
+    public void renewLock(Object lockKey, Duration ttl) {
+        extend(options.apply(manager.lock(lockKey.toString())).withTtl(ttl));
+    }
+
+    /** Does nothing, because the manager renews each lock unless its options say {@code withoutRenewal()}. */
+    @Override
+    public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {}
+
+    /** Forgets the locks that are not held, whatever their age. An application need not call it, because an unlock or a loss does so too. */
+    @Override
+    public void expireUnusedOlderThan(long age) {
+        leases.values().removeIf(lease -> !lease.isHeld());
+    }
+
+    /** Records the lease that the calling thread has after a call of a lock, or forgets the one that it had before. */
+    void track(String name, Optional<Lease> before) {
+        Optional<Lease> after = leaseOfThread(name);
+        if (!after.equals(before)) {
+            before.ifPresent(lease -> leases.remove(name, lease));
+            after.ifPresent(lease -> {
+                leases.put(name, lease);
+                lease.onLost(cause -> leases.remove(name, lease));
+            });
+        }
+    }
+
+    Optional<Lease> leaseOfThread(String name) {
+        return locks.lease(name).filter(Lease::isHeld);
+    }
+
+    private void extend(DistributedLock lock) {
+        Lease lease = locks.lease(lock.name())
+                .or(() -> Optional.ofNullable(leases.get(lock.name())))
+                .orElseThrow(() -> new IllegalStateException(
+                        "lock '" + lock.name() + "' cannot be renewed, because this registry does not hold it"));
+        try {
+            lock.extend(lease);
+        } catch (LeaseLostException e) {
+            throw new IllegalStateException(e.getMessage(), e);
+        }
+    }
+}

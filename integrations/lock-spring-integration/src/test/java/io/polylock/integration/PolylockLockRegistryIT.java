@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.polylock.LeaseLostException;
+import io.polylock.LockManager;
+import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.TestManagers;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.integration.aggregator.AggregatingMessageHandler;
+import org.springframework.integration.channel.QueueChannel;
+import org.springframework.integration.leader.DefaultCandidate;
+import org.springframework.integration.store.SimpleMessageStore;
+import org.springframework.integration.support.MessageBuilder;
+import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/** Two instances of an application on one Redis. The build runs this on Spring Integration 6 and 7. */
+@Tag("gate")
+class PolylockLockRegistryIT {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @AutoClose
+    private static final RedisServer REDIS = RedisServer.start();
+
+    @AutoClose
+    private final LockManager first = TestManagers.open(REDIS.url());
+
+    @AutoClose
+    private final LockManager second = TestManagers.open(REDIS.url());
+
+    @Test
+    void theBuildHasTheExpectedLine() {
+        assertThat(LockRegistry.class.getPackage().getImplementationVersion())
+                .startsWith(System.getProperty("spring-integration.line", "7"));
+    }
+
+    @Test
+    void anotherThreadRenewsALockUntilItIsUnlocked() throws InterruptedException {
+        var registry = new PolylockLockRegistry(
+                first, lock -> lock.withTtl(Duration.ofMinutes(10)).withoutRenewal());
+
+        registry.executeLocked(42, () -> {
+            REDIS.ask("PEXPIRE", "lock:42", "60000");
+            registry.expireUnusedOlderThan(0);
+            CompletableFuture.runAsync(() -> registry.renewLock(42)).join();
+            assertThat(remaining("42")).isBetween(Duration.ofMinutes(9), Duration.ofMinutes(10));
+
+            registry.renewLock(42, Duration.ofHours(1));
+            assertThat(remaining("42")).isGreaterThan(Duration.ofMinutes(59));
+        });
+
+        assertThat(second.holder("42")).isEmpty();
+        assertThatIllegalStateException()
+                .isThrownBy(() -> registry.renewLock(42))
+                .withMessageContaining("does not hold");
+    }
+
+    @Test
+    void aLostLockIsNotRenewed() {
+        var registry = new PolylockLockRegistry(first);
+        assertThat(registry.obtain("revoked").tryLock()).isTrue();
+        assertThat(second.revoke("revoked")).isPresent();
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> registry.renewLock("revoked"))
+                .withCauseInstanceOf(LeaseLostException.class);
+        assertThatThrownBy(registry.obtain("revoked")::unlock).isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    void twoAggregatorsOnOneMessageStoreReleaseEachMessageOnce() {
+        SimpleMessageStore store = new SimpleMessageStore();
+        QueueChannel batches = new QueueChannel();
+        List<CompletableFuture<Void>> instances = Stream.of(first, second)
+                .map(manager -> {
+                    var aggregator = new AggregatingMessageHandler(
+                            group -> {
+                                int size = group.size();
+                                LockSupport.parkNanos(
+                                        2_000_000); // the work on a batch, during which the other instance must not add
+                                // to it
+                                return size;
+                            },
+                            store);
+                    aggregator.setLockRegistry(new PolylockLockRegistry(manager));
+                    aggregator.setReleaseStrategy(group -> group.size() >= 5);
+                    aggregator.setExpireGroupsUponCompletion(true);
+                    aggregator.setOutputChannel(batches);
+                    return CompletableFuture.runAsync(
+                            () -> IntStream.range(0, 100)
+                                    .forEach(item -> aggregator.handleMessage(MessageBuilder.withPayload(item)
+                                            .setCorrelationId("order")
+                                            .build())),
+                            task -> new Thread(task).start());
+                })
+                .toList();
+
+        assertThat(instances).allSatisfy(instance -> assertThat(instance).succeedsWithin(PATIENCE));
+        assertThat(batches.clear()).hasSize(40).allMatch(batch -> batch.getPayload()
+                .equals(5));
+    }
+
+    @Test
+    void theOtherInstanceLeadsAfterARevocationAndAfterAStop() {
+        LockRegistryLeaderInitiator one = initiator(first);
+        LockRegistryLeaderInitiator other = initiator(second);
+        try {
+            one.start();
+            Eventually.until(PATIENCE, () -> one.getContext().isLeader());
+            other.start();
+
+            assertThat(first.revoke("leader")).isPresent();
+            Eventually.until(
+                    PATIENCE,
+                    () -> other.getContext().isLeader() && !one.getContext().isLeader());
+
+            other.stop();
+            Eventually.until(PATIENCE, () -> one.getContext().isLeader());
+        } finally {
+            one.destroy();
+            other.destroy();
+        }
+    }
+
+    private static LockRegistryLeaderInitiator initiator(LockManager manager) {
+        return new LockRegistryLeaderInitiator(
+                new PolylockLockRegistry(manager, lock -> lock.withTtl(Duration.ofSeconds(9))),
+                new DefaultCandidate(UUID.randomUUID().toString(), "leader"));
+    }
+
+    private Duration remaining(String name) {
+        return second.holder(name).orElseThrow().remaining().orElseThrow();
+    }
+}

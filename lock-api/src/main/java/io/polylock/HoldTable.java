@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.LinkedBlockingQueue;
+
+/** The holds of one manager, by thread and name. Each method works on those of the calling thread. Thread-safe. */
+final class HoldTable {
+
+    /** A lost hold stays for its {@code unlock()}. That never comes for a lock that is left to expire, so a thread keeps only this many. */
+    private static final int MOST_LOST = 64;
+
+    /** The names are in the order of their losses, which other threads report. */
+    private record OfThread(Map<String, Hold> holds, Queue<String> lostNames) {}
+
+    @SuppressWarnings("ThreadLocalUsage") // a thread has no entry while it holds nothing
+    private final ThreadLocal<OfThread> threads = new ThreadLocal<>();
+
+    Optional<Hold> find(String name) {
+        return Optional.ofNullable(threads.get()).map(thread -> thread.holds.get(name));
+    }
+
+    /** Empty if a call must acquire the lock, which it must also after the thread was told of a loss. */
+    Optional<Hold> toEnter(String name) {
+        find(name).filter(Hold::isLossReported).ifPresent(Hold::abandon);
+        return find(name).filter(hold -> !hold.isLossReported());
+    }
+
+    Hold add(Hold hold, LockManager manager) {
+        OfThread thread = Objects.requireNonNullElseGet(
+                threads.get(), () -> new OfThread(new HashMap<>(), new LinkedBlockingQueue<>()));
+        threads.set(thread);
+        hold.outer = Optional.ofNullable(thread.holds.put(hold.lease.lockName(), hold));
+        hold.outer.ifPresent(lost -> lost.outer = Optional.empty());
+        hold.offer(manager);
+        return hold;
+    }
+
+    /** Watches the lease of a hold that was just added, and forgets the oldest lost holds. */
+    void forgetAfterLoss(Lease lease) {
+        // The action must not refer to a hold, because the manager renews each lease that is reachable.
+        Queue<String> lostNames = Objects.requireNonNull(threads.get()).lostNames;
+        String name = lease.lockName();
+        lease.onLost(cause -> lostNames.add(name));
+        while (lostNames.size() > MOST_LOST) {
+            find(lostNames.remove()).ifPresent(hold -> {
+                hold.outer = Optional.empty();
+                if (hold.lease.isLost()) {
+                    remove(hold);
+                }
+            });
+        }
+    }
+
+    void remove(Hold hold) {
+        hold.withdraw();
+        OfThread thread = threads.get();
+        if (thread != null && thread.holds.remove(hold.lease.lockName(), hold)) {
+            hold.outer.ifPresent(lost -> thread.holds.put(lost.lease.lockName(), lost));
+            if (thread.holds.isEmpty()) {
+                threads.remove();
+            }
+        }
+    }
+}
