@@ -12,25 +12,25 @@ import java.util.concurrent.LinkedBlockingQueue;
 final class HoldTable {
 
     /** A lost hold stays for its {@code unlock()}. That never comes for a lock that is left to expire, so a thread keeps only this many. */
-    private static final int MOST_LOST = 64;
+    private static final int MOST_LOST = 256;
 
     /** The names are in the order of their losses, which other threads report. */
-    private record OfThread(Map<String, Hold> holds, Queue<String> lostNames) {}
+    private record OfThread(Map<String, ReentrantHold> holds, Queue<String> lostNames) {}
 
     @SuppressWarnings("ThreadLocalUsage") // a thread has no entry while it holds nothing
     private final ThreadLocal<OfThread> threads = new ThreadLocal<>();
 
-    Optional<Hold> find(String name) {
+    Optional<ReentrantHold> find(String name) {
         return Optional.ofNullable(threads.get()).map(thread -> thread.holds.get(name));
     }
 
     /** Empty if a call must acquire the lock, which it must also after the thread was told of a loss. */
-    Optional<Hold> toEnter(String name) {
-        find(name).filter(Hold::isLossReported).ifPresent(Hold::abandon);
+    Optional<ReentrantHold> toEnter(String name) {
+        find(name).filter(ReentrantHold::isLossReported).ifPresent(ReentrantHold::abandon);
         return find(name).filter(hold -> !hold.isLossReported());
     }
 
-    Hold add(Hold hold, LockManager manager) {
+    ReentrantHold add(ReentrantHold hold, LockManager manager) {
         OfThread thread = Objects.requireNonNullElseGet(
                 threads.get(), () -> new OfThread(new HashMap<>(), new LinkedBlockingQueue<>()));
         threads.set(thread);
@@ -56,7 +56,7 @@ final class HoldTable {
         }
     }
 
-    void remove(Hold hold) {
+    void remove(ReentrantHold hold) {
         hold.withdraw();
         OfThread thread = threads.get();
         if (thread != null && thread.holds.remove(hold.lease.lockName(), hold)) {

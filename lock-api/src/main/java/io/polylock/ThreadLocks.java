@@ -125,7 +125,7 @@ public final class ThreadLocks {
      * @param name the name of the lock
      */
     public boolean isHeldByCurrentThread(String name) {
-        return holds.find(name).filter(Hold::checkHeld).isPresent();
+        return holds.find(name).filter(ReentrantHold::checkHeld).isPresent();
     }
 
     private record BothModes(Lock readLock, Lock writeLock) implements ReadWriteLock {}
@@ -160,11 +160,11 @@ public final class ThreadLocks {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted before the request for " + lock);
             }
-            Optional<Hold> hold = holdToEnter();
+            Optional<ReentrantHold> hold = holdToEnter();
             if (hold.isEmpty()) {
                 start(lock.acquire(LONGEST_WAIT));
             } else if (!enterAgain(hold.get())) {
-                throw hold.get().loss();
+                throw hold.get().lease.loss();
             }
         }
 
@@ -182,7 +182,7 @@ public final class ThreadLocks {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted before the request for " + lock);
             }
-            Optional<Hold> hold = holdToEnter();
+            Optional<ReentrantHold> hold = holdToEnter();
             if (hold.isPresent()) {
                 return enterAgainOrEnd(hold.get());
             }
@@ -195,7 +195,7 @@ public final class ThreadLocks {
         }
 
         /** Ends a hold that was lost, because callers do not unlock a lock after a failed {@code tryLock}. */
-        private boolean enterAgainOrEnd(Hold hold) {
+        private boolean enterAgainOrEnd(ReentrantHold hold) {
             if (enterAgain(hold)) {
                 return true;
             }
@@ -205,7 +205,7 @@ public final class ThreadLocks {
         }
 
         /** Returns false if the hold is lost. */
-        private boolean enterAgain(Hold hold) {
+        private boolean enterAgain(ReentrantHold hold) {
             if (hold.hasFixedEnd()) {
                 var unused = Interrupts.defer(() -> {
                     lock.prolong(hold.lease);
@@ -222,7 +222,7 @@ public final class ThreadLocks {
 
         @Override
         public void unlock() {
-            Hold hold = holds.find(lock.name())
+            ReentrantHold hold = holds.find(lock.name())
                     .filter(held -> held.isEntered(mode()))
                     .orElseThrow(() -> new IllegalMonitorStateException("this thread does not hold " + lock));
             if (hold.exit(mode())) {
@@ -237,20 +237,23 @@ public final class ThreadLocks {
         }
 
         /** Refuses a hold with other permits, because one of several permits would pass for an exclusive lock. */
-        private Optional<Hold> holdToEnter() {
-            Optional<Hold> hold = holds.toEnter(lock.name());
+        private Optional<ReentrantHold> holdToEnter() {
+            Optional<ReentrantHold> hold = holds.toEnter(lock.name());
             hold.ifPresent(held -> requireUsable(held.lease, held.permits));
             return hold.or(
                     () -> ThreadHolds.OF_ANNOTATIONS.find(manager, lock.name()).map(this::share));
         }
 
         /** A lost lease gets no hold that the thread would have to end. */
-        private Hold share(ThreadHolds.Offer offer) {
+        private ReentrantHold share(ThreadHolds.Offer offer) {
             requireUsable(offer.lease(), offer.permits());
             LeaseHandle lease = (LeaseHandle) offer.lease();
             return lease.isHeld()
-                    ? holds.add(new Hold(lease, offer.permits(), offer.sharing().get()), manager)
-                    : new Hold(lease, offer.permits(), () -> {});
+                    ? holds.add(
+                            new ReentrantHold(
+                                    lease, offer.permits(), offer.sharing().get()),
+                            manager)
+                    : new ReentrantHold(lease, offer.permits(), () -> {});
         }
 
         private void requireUsable(Lease lease, int permits) {
@@ -272,7 +275,7 @@ public final class ThreadLocks {
         private void start(Lease lease) {
             LeaseHandle handle = (LeaseHandle) lease;
             handle.bindTo(Thread.currentThread());
-            holds.add(new Hold(handle, lock.options().permits(), handle::close), manager)
+            holds.add(new ReentrantHold(handle, lock.options().permits(), handle::close), manager)
                     .enter(mode());
             holds.forgetAfterLoss(handle);
         }

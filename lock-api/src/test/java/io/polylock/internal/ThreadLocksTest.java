@@ -9,6 +9,7 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.ThreadLocks;
+import io.polylock.internal.support.ThreadHolds;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Ownership;
 import java.lang.ref.WeakReference;
@@ -257,6 +258,25 @@ class ThreadLocksTest {
     }
 
     @Test
+    void aLockedMethodKeepsThatRenewalUntilItEnds() {
+        fixed(each -> each).lock(EngineFixture.NAME).lock();
+        lock.lock();
+        Runnable endOfMethod = ThreadHolds.OF_THREAD_LOCKS
+                .find(engineFixture.manager, EngineFixture.NAME)
+                .orElseThrow()
+                .sharing()
+                .get();
+        lock.unlock();
+        engineFixture.clock.advance(Duration.ofMinutes(5));
+        assertThat(isTaken()).isTrue();
+
+        endOfMethod.run();
+        engineFixture.clock.advance(EngineFixture.TTL);
+
+        assertThat(isTaken()).isFalse();
+    }
+
+    @Test
     void aNestedCallDoesNotRestartTheMaximumHold() {
         Lock limited = fixed(each -> each.withMaxHold(Duration.ofSeconds(12))).lock(EngineFixture.NAME);
         limited.lock();
@@ -270,7 +290,7 @@ class ThreadLocksTest {
     @Test
     void locksThatAreLeftToExpireDoNotStayInTheHeap() {
         List<WeakReference<Lease>> leases = new ArrayList<>();
-        for (int i = 0; i < 500; i++) {
+        for (int i = 0; i < 600; i++) {
             fixed(each -> each).lock("message " + i).lock();
             leases.add(new WeakReference<>(locks.lease("message " + i).orElseThrow()));
         }
@@ -280,7 +300,7 @@ class ThreadLocksTest {
         lock.unlock();
         System.gc();
 
-        assertThat(leases.stream().filter(lease -> !lease.refersTo(null))).hasSizeLessThanOrEqualTo(64);
+        assertThat(leases.stream().filter(lease -> !lease.refersTo(null))).hasSizeLessThanOrEqualTo(256);
     }
 
     private ThreadLocks fixed(UnaryOperator<DistributedLock> options) {

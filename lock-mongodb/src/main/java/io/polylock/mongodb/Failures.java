@@ -8,7 +8,6 @@ import com.mongodb.MongoSecurityException;
 import com.mongodb.MongoTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
 import java.io.IOException;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -97,9 +96,9 @@ final class Failures {
         String reason = failure instanceof MongoCommandException error ? error.getErrorMessage() : failure.getMessage();
         boolean isLate = failure instanceof MongoTimeoutException || failure instanceof MongoExecutionTimeoutException;
         if (failure instanceof MongoTimeoutException
+                && failure.getSuppressed().length == 0
                 && FAILED_SERVER.matcher(String.valueOf(reason)).find()) {
-            Causes.of(failure)
-                    .addReason(new IOException("a server has refused the connection or answered with an error"));
+            failure.addSuppressed(new IOException("a server has refused the connection or answered with an error"));
         }
         String remedy = isLate && outcome == Outcome.UNKNOWN ? LAG : "";
         return new LockBackendException(outcome, "a request to " + place + " failed: " + reason + remedy, failure);

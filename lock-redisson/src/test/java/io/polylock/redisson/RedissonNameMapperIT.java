@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
@@ -103,6 +104,7 @@ class RedissonNameMapperIT {
     }
 
     @Test
+    @Tag("gate")
     void aConstantPrefixLetsNoCallerWaitForAnotherThread() {
         try (RedisServer server = RedisServer.start()) {
             Object mapper = new Object();

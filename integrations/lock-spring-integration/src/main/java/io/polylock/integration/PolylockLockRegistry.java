@@ -29,6 +29,8 @@ public final class PolylockLockRegistry implements ExpirableLockRegistry<Lock>, 
     /** The leases of all threads, because a scheduler may renew the lock of another thread. */
     private final Map<String, Lease> leases = new ConcurrentHashMap<>();
 
+    private volatile Optional<TaskScheduler> scheduler = Optional.empty();
+
     /**
      * Creates a registry with the default options.
      *
@@ -72,9 +74,11 @@ public final class PolylockLockRegistry implements ExpirableLockRegistry<Lock>, 
         extend(options.apply(manager.lock(lockKey.toString())).withTtl(ttl));
     }
 
-    /** Does nothing, because the manager renews each lock unless its options say {@code withoutRenewal()}. */
+    /** Renews each later lock on this scheduler, as {@link #renewLock(Object)} does. Only locks {@code withoutRenewal()} need that. */
     @Override
-    public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {}
+    public void setRenewalTaskScheduler(TaskScheduler renewalTaskScheduler) {
+        scheduler = Optional.of(renewalTaskScheduler);
+    }
 
     /** Forgets the locks that are not held, whatever their age. An application need not call it, because an unlock or a loss does so too. */
     @Override
@@ -89,9 +93,23 @@ public final class PolylockLockRegistry implements ExpirableLockRegistry<Lock>, 
             before.ifPresent(lease -> leases.remove(name, lease));
             after.ifPresent(lease -> {
                 leases.put(name, lease);
+                renewLater(lease, lease.remaining().dividedBy(3));
                 lease.onLost(cause -> leases.remove(name, lease));
             });
         }
+    }
+
+    /** The scheduler logs a failure, and the next attempt follows while the lease is held. */
+    private void renewLater(Lease lease, Duration interval) {
+        Runnable renewal = () -> {
+            if (lease.isHeld()) {
+                renewLater(lease, interval);
+                options.apply(manager.lock(lease.lockName())).extend(lease);
+            }
+        };
+        scheduler.ifPresent(tasks -> {
+            var unused = tasks.schedule(renewal, tasks.getClock().instant().plus(interval));
+        });
     }
 
     Optional<Lease> leaseOfThread(String name) {

@@ -27,6 +27,7 @@ import org.springframework.integration.store.SimpleMessageStore;
 import org.springframework.integration.support.MessageBuilder;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 
 /** Two instances of an application on one Redis. The build runs this on Spring Integration 6 and 7. */
 @Tag("gate")
@@ -68,6 +69,22 @@ class PolylockLockRegistryIT {
         assertThatIllegalStateException()
                 .isThrownBy(() -> registry.renewLock(42))
                 .withMessageContaining("does not hold");
+    }
+
+    @Test
+    void aSchedulerRenewsALockWithAFixedExpiry() throws InterruptedException {
+        var registry = new PolylockLockRegistry(
+                first, lock -> lock.withTtl(Duration.ofSeconds(6)).withoutRenewal());
+        try (var scheduler = new SimpleAsyncTaskScheduler()) {
+            registry.setRenewalTaskScheduler(scheduler);
+
+            registry.executeLocked("scheduled", () -> {
+                Object end = REDIS.ask("PEXPIRETIME", "lock:scheduled");
+                Eventually.until(PATIENCE, () -> !REDIS.ask("PEXPIRETIME", "lock:scheduled")
+                        .equals(end));
+                assertThat(second.holder("scheduled")).isPresent();
+            });
+        }
     }
 
     @Test

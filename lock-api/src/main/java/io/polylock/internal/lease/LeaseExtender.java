@@ -78,7 +78,6 @@ public final class LeaseExtender {
                             + "' was not extended, because its last request has no answer yet");
         }
         try {
-
             Duration timeLimit =
                     context.timeLimit(longest.applyAsLong(lease.state().remainingNanos()));
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit);

@@ -125,11 +125,17 @@ public final class LeaseState {
         nextRenewal.cancel();
     }
 
-    /** The options that also give a nested call its TTL and its renewal, and keep the ends of both holds. Empty if the lease covers that call. */
+    /**
+     * The options that also give a nested call its TTL and its renewal, and keep the ends of both holds. A call with a maximum hold starts no
+     * renewal, which would outlast that. Empty if the lease covers the call but for the drift.
+     */
     synchronized Optional<LockOptions> optionsToCover(LockOptions nested) {
         Duration left = remainingValidity().plusNanos(validity.driftNanos());
-        boolean startsRenewal = nested.renewal() == LockOptions.Renewal.AUTOMATIC && !isRenewed();
-        boolean isCovered = (isRenewed() ? options.ttl() : left).compareTo(nested.ttl()) >= 0;
+        boolean startsRenewal = nested.renewal() == LockOptions.Renewal.AUTOMATIC
+                && nested.maxHold().isEmpty()
+                && !isRenewed();
+        boolean isCovered =
+                (isRenewed() ? options.ttl() : left.plusNanos(validity.driftNanos())).compareTo(nested.ttl()) >= 0;
         if (isCovered && !startsRenewal) {
             return Optional.empty();
         }

@@ -82,6 +82,9 @@ final class HeadSchedule {
     /** Another program has held the lock. Until this time, its instances are assumed to poll for it. */
     private long foreignPollsUntil;
 
+    /** The time from the last granted request to the last release of its series. */
+    private long lastTurnNanos;
+
     HeadSchedule(EngineSettings engineSettings, Turns turns, LockClock clock) {
         this.clock = clock;
         this.engineSettings = engineSettings;
@@ -259,7 +262,8 @@ final class HeadSchedule {
     }
 
     /** This manager is about to release the lock. The signals so far were meant for earlier releases. */
-    void releaseStarts() {
+    void releaseStarts(long now) {
+        lastTurnNanos = now - requestStart;
         signalledSinceRelease = false;
     }
 
@@ -297,7 +301,7 @@ final class HeadSchedule {
         long nanos = pause == Turns.Pause.LONG ? longest : Math.min(Checks.saturatedNanos(timeToAsk), longest);
         turns.pauseStarted(pause, now);
         awaitsOtherManager = true;
-        requestAt(now + nanos, WokenBy.LOCAL_RELEASE);
+        requestAt(now + nanos + nanosForForeignPolls(now), WokenBy.LOCAL_RELEASE);
         ignoresSignals = !hasSignals();
         subscribeIfNeeded();
     }
@@ -315,7 +319,7 @@ final class HeadSchedule {
             return;
         }
         handoverSeries = HandoverSeries.NONE;
-        if (foreignPollsUntil - now > 0) {
+        if (nanosForForeignPolls(now) > 0) {
             pauseForForeignPolls(now);
         } else if (reason == WokenBy.SIGNAL) {
             // The store signalled the release to this manager, so no other manager waits.
@@ -355,9 +359,12 @@ final class HeadSchedule {
     /** Another program gets no signal, and finds the lock only if the managers leave it free for a part of the time. */
     private void pauseForForeignPolls(long now) {
         awaitsOtherManager = true;
-        requestAt(
-                now + Math.min((now - requestStart) / SERIES_PER_PAUSE, BEHIND_FOREIGN_HOLDER.toNanos()),
-                WokenBy.SIGNAL);
+        requestAt(now + nanosForForeignPolls(now), WokenBy.SIGNAL);
+    }
+
+    /** Shorter than the time for which the manager that has released the lock keeps its empty queue. */
+    private long nanosForForeignPolls(long now) {
+        return foreignPollsUntil - now > 0 ? Math.min(lastTurnNanos / SERIES_PER_PAUSE, KEPT_EMPTY.toNanos() / 2) : 0;
     }
 
     /** The store signalled a release. */
@@ -365,7 +372,7 @@ final class HeadSchedule {
         if (!ignoresSignals) {
             turns.pauseUsed();
             requestAfterSignal(now);
-            if (foreignPollsUntil - now > 0) {
+            if (nanosForForeignPolls(now) > 0) {
                 pauseForForeignPolls(now);
             }
         }

@@ -284,7 +284,7 @@ public final class WaitQueue {
 
     /** Selects the waiter for the next hand-over of a series, unless the queue has a request in flight. */
     Optional<Waiter> startHandover(HandoverSeries series, long now) {
-        headSchedule.releaseStarts();
+        headSchedule.releaseStarts(now);
         Optional<Waiter> next = firstInTime(now)
                 .filter(waiter -> waiter.state == State.QUEUED && asking.isEmpty() && continues(series, now));
         next.ifPresent(waiter -> {

@@ -39,6 +39,7 @@ class ForeignPollsTest {
         schedule.heldByThisManager(clock.nanoTime());
         clock.advance(Duration.ofMillis(100));
         long now = clock.nanoTime();
+        schedule.releaseStarts(now);
         schedule.leaseEnded(HandoverSeries.NONE.ended(now), Optional.of(ReleaseOutcome.RELEASED), now);
         schedule.signalled(now);
         return Duration.ofNanos(schedule.nanosUntilNextRequest(now));

@@ -43,10 +43,14 @@ public final class MappedKeys {
         }
     }
 
-    /** Maps one name, so that not even the first call waits for another thread. A call reports a failure of the mapper. */
+    /**
+     * Maps one name, so that not even the first call waits for another thread. The wait for it is short, because the mapper may need a class
+     * that this thread is initialising. A call reports a failure of the mapper.
+     */
     MappedKeys(Function<LockName, String> mapper) {
         this.mapper = mapper;
-        BestEffort.quietly(() -> of(new LockName("polylock-probe")));
+        LockName probe = new LockName("polylock-probe");
+        BestEffort.quietly(() -> affixes = Affixes.of(probe.value(), onOtherThread(probe, Duration.ofSeconds(1))));
     }
 
     /** Throws {@link IllegalStateException} if the mapper gives the calling thread another key. */
@@ -63,16 +67,16 @@ public final class MappedKeys {
         if (usual.isPresent()) {
             return usual.get();
         }
-        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name));
+        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name, TIME_LIMIT));
         known.put(name, key);
         affixes = Affixes.of(name.value(), key);
         return key;
     }
 
-    private String onOtherThread(LockName name) {
+    private String onOtherThread(LockName name, Duration longest) {
         try {
             var key = CompletableFuture.supplyAsync(() -> mapper.apply(name), threads.pool("mapper"));
-            return threads.await(key, TIME_LIMIT).orElseThrow();
+            return threads.await(key, longest).orElseThrow();
         } catch (RejectedExecutionException noThread) {
             throw new LockBackendException(
                     LockBackendException.Outcome.NOT_APPLIED,

@@ -83,31 +83,35 @@ public final class BlockingCall {
     }
 
     /** Shares the locks that the thread holds through {@link ThreadLocks}, and acquires the others. */
+    @SuppressWarnings("LockNotBeforeTry") // One finally block unlocks them all.
     private HeldLocks acquire(Set<String> names, Duration wait) throws InterruptedException {
         List<ThreadHolds.Offer> offers = names.stream()
                 .flatMap(name -> ThreadHolds.OF_THREAD_LOCKS.find(call.manager(), name).stream())
                 .toList();
         List<Lease> leases = new ArrayList<>();
         Set<String> others = new TreeSet<>(names);
-        for (ThreadHolds.Offer offer : offers) {
-            Lock again = ThreadLocks.of(call.manager(), call::configure)
-                    .lock(offer.lease().lockName());
-            again.lock(); // refuses another mode or number of permits, and a lease that is lost
-            try {
+        List<Lock> entered = new ArrayList<>();
+        try {
+            for (ThreadHolds.Offer offer : offers) {
+                Lock again = ThreadLocks.of(call.manager(), call::configure)
+                        .lock(offer.lease().lockName());
+                // Refuses another mode or number of permits, and a lease that is lost. Renews a fixed lease time.
+                again.lock();
+                entered.add(again);
                 leases.add(offer.lease());
                 others.remove(offer.lease().lockName());
-            } finally {
-                again.unlock();
             }
+            List<Runnable> releases = new ArrayList<>();
+            if (!others.isEmpty()) {
+                Leases acquired = call.manager().acquireAll(others, wait, call::configure);
+                leases.addAll(acquired.all());
+                releases.add(acquired::close);
+            }
+            offers.forEach(offer -> releases.add(offer.sharing().get()));
+            return new HeldLocks(call, leases, () -> HeldLocks.releaseEach(releases));
+        } finally {
+            entered.forEach(Lock::unlock);
         }
-        List<Runnable> releases = new ArrayList<>();
-        if (!others.isEmpty()) {
-            Leases acquired = call.manager().acquireAll(others, wait, call::configure);
-            leases.addAll(acquired.all());
-            releases.add(acquired::close);
-        }
-        offers.forEach(offer -> releases.add(offer.sharing().get()));
-        return new HeldLocks(call, leases, () -> HeldLocks.releaseEach(releases));
     }
 
     private static boolean isNewToTransaction(HeldLocks locks) {

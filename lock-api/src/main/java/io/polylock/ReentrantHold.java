@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A lock of {@link ThreadLocks}, and how often its thread has entered it in each mode. Used by that thread. */
-final class Hold {
+final class ReentrantHold {
 
     final LeaseHandle lease;
     final int permits;
 
     /** A lost hold of the same name, whose {@code unlock()} may still follow that of this one. */
-    Optional<Hold> outer = Optional.empty();
+    Optional<ReentrantHold> outer = Optional.empty();
 
     private final Map<LockMode, Integer> counts = new EnumMap<>(LockMode.class);
 
@@ -29,10 +29,13 @@ final class Hold {
     /** The depth at which the renewal ends that a nested call has started. Zero without one. */
     private int depthWithoutRenewal;
 
+    /** That call, and the {@code @Locked} calls that have begun during this renewal. */
+    private final AtomicInteger usersOfRenewal = new AtomicInteger();
+
     private boolean isLossReported;
     private boolean isAbandoned;
 
-    Hold(LeaseHandle lease, int permits, Runnable release) {
+    ReentrantHold(LeaseHandle lease, int permits, Runnable release) {
         this.lease = lease;
         this.permits = permits;
         this.release = release;
@@ -40,10 +43,26 @@ final class Hold {
 
     /** Lets the {@code @Locked} calls of the thread share the lease. */
     void offer(LockManager manager) {
-        withdrawal = ThreadHolds.OF_THREAD_LOCKS.add(manager, new ThreadHolds.Offer(lease, permits, () -> {
-            users.incrementAndGet();
+        withdrawal = ThreadHolds.OF_THREAD_LOCKS.add(manager, new ThreadHolds.Offer(lease, permits, this::share));
+    }
+
+    /** Keeps the lease and its renewal beyond the unlock, until the returned step has run. */
+    private Runnable share() {
+        users.incrementAndGet();
+        if (depthWithoutRenewal == 0) {
             return this::leave;
-        }));
+        }
+        usersOfRenewal.incrementAndGet();
+        return () -> {
+            leaveRenewal();
+            leave();
+        };
+    }
+
+    private void leaveRenewal() {
+        if (usersOfRenewal.decrementAndGet() == 0) {
+            lease.stopRenewal();
+        }
     }
 
     void withdraw() {
@@ -52,13 +71,14 @@ final class Hold {
     }
 
     boolean hasFixedEnd() {
-        return !lease.isRenewed() || depthWithoutRenewal > 0;
+        return !lease.isRenewed() || usersOfRenewal.get() > 0;
     }
 
     /** To be called before the nested call enters that has prolonged the lease. */
     void prolonged() {
-        if (lease.isRenewed() && depthWithoutRenewal == 0) {
+        if (lease.isRenewed() && depthWithoutRenewal == 0 && depth() > 0) {
             depthWithoutRenewal = depth();
+            usersOfRenewal.incrementAndGet();
         }
     }
 
@@ -73,10 +93,6 @@ final class Hold {
 
     boolean isLossReported() {
         return isLossReported;
-    }
-
-    LeaseLostException loss() {
-        return lease.loss();
     }
 
     boolean isEntered(LockMode mode) {
@@ -94,7 +110,7 @@ final class Hold {
         }
         if (depthWithoutRenewal > 0 && depth() == depthWithoutRenewal) {
             depthWithoutRenewal = 0;
-            lease.stopRenewal();
+            leaveRenewal();
         }
         return counts.isEmpty();
     }
@@ -102,7 +118,7 @@ final class Hold {
     /** Releases the lease after the last exit, and reports its loss. */
     void end() {
         if (isAbandoned) {
-            throw loss();
+            throw lease.loss();
         }
         leave();
     }
