@@ -110,7 +110,11 @@ final class ProgressCheck {
         int requests =
                 call.wait.isZero() || call.locks.size() > 1 ? slotsOf(call).size() + 2 : 1;
         long late = isDisturbed(call) ? requests * world.setup.answerWithin().toNanos() : 0;
-        if (call.end - call.start > call.wait.toNanos() + late + SLACK * call.locks.size()) {
+        // An acquireAll may wait for its remaining locks for one overtime.
+        long overtime = call.locks.size() > 1
+                ? Math.min(call.wait.toNanos(), world.setup.answerWithin().toNanos() / 8)
+                : 0;
+        if (call.end - call.start > call.wait.toNanos() + overtime + late + SLACK * call.locks.size()) {
             fail(call, call.end, "ends only after " + World.millis(call.end - call.start));
         }
     }
