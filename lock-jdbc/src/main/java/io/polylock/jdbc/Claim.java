@@ -122,7 +122,7 @@ public final class Claim {
         try {
             FenceTable table = FenceTable.of(connection, name);
             Connection open = connection; // The step must not refer to the leases.
-            return claimed.abortOnLoss(leases, () -> table.abort(open))::run;
+            return claimed.abortOnLoss(leases, holder.orElseThrow(), () -> table.abort(open))::run;
         } catch (SQLException e) {
             throw failed(e);
         }
@@ -231,6 +231,9 @@ public final class Claim {
                 Reason.STALE_SNAPSHOT,
                 "the fence refused the transaction, because its snapshot lacks a commit of the last holder of "
                         + locks()
+                        + (isConfirmed
+                                ? ""
+                                : "; the locked method has run, wholly or in part, so a retry repeats its calls to other systems")
                         + "; retry in a new transaction, and acquire all locks before it begins, or use @Locked(fenced = false) if the lock guards no data of this transaction");
     }
 

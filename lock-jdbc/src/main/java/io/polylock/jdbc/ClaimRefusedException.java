@@ -3,7 +3,8 @@ package io.polylock.jdbc;
 
 /**
  * Thrown if the {@link Fence} refuses a transaction that could lose an update. The transaction must be rolled back. It can then be
- * repeated, with a new lease. It is no {@link io.polylock.LockException}, whose subclasses are fixed.
+ * retried with a new lease, which also repeats its calls to other systems.
+ * It is no {@link io.polylock.LockException}, whose subclasses are fixed.
  */
 public final class ClaimRefusedException extends RuntimeException {
 

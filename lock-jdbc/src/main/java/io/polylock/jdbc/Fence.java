@@ -20,7 +20,8 @@ import java.util.Objects;
 import javax.sql.DataSource;
 
 /**
- * Keeps locked transactions from losing an update, whatever the store of the locks does. The database with the data has the table
+ * Keeps a transaction that reads and writes its data after its claim from losing an update, whatever the store of the locks does.
+ * The database with the data has the table
  * {@code polylock_fence}, with a row for each lock name. A transaction claims that row with its fencing token before it reads what it
  * will change. The row stays locked until the transaction ends. A smaller token is refused, and so is a snapshot that lacks the commit of
  * the last holder. Works on PostgreSQL, MySQL and MariaDB, with locks in any store that has tokens. Thread-safe.
@@ -45,13 +46,13 @@ public final class Fence {
         this.connections = connections;
         this.name = name;
         this.maintenance = new FenceMaintenance(connections, name, threads);
-        this.claimed = new ClaimedLeases(threads);
+        this.claimed = new ClaimedLeases(threads, maintenance);
     }
 
     /**
      * Returns the fence of a database. Does not connect.
      *
-     * @param dataSource lends the connections for {@link #createTable} and for the cleanup
+     * @param dataSource lends the connections for {@link #createTable} and for the cleanup, also after an abort
      */
     public static Fence of(DataSource dataSource) {
         Objects.requireNonNull(dataSource, "dataSource");

@@ -3,6 +3,7 @@ package io.polylock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.Lease;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.MySqlServer;
 import java.sql.Connection;
@@ -13,6 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.stream.Stream;
+import org.jdbi.v3.core.Handle;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +30,31 @@ class MySqlFenceIT {
     @TestFactory
     Stream<DynamicTest> rules() {
         return FenceScenarios.on(SERVER.url());
+    }
+
+    @Test
+    void theClaimThatCreatesARowTakesNoSnapshot() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Handle writer = db.claim(db.begin(Connection.TRANSACTION_REPEATABLE_READ), db.lease("first write"));
+            db.fence
+                    .reserve(writer.getConnection(), FenceFixture.PATIENCE, List.of(db.lease("a")))
+                    .confirm();
+            db.execute("UPDATE counter SET n = 7");
+
+            assertThat(FenceFixture.number(writer, "SELECT n FROM counter")).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void aRowThatAnotherTransactionOfTheSameLeaseHasCreatedIsCompared() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Handle old = db.begin(Connection.TRANSACTION_REPEATABLE_READ);
+            FenceFixture.number(old, "SELECT n FROM counter");
+            Lease lease = db.lease("a");
+            db.claim(db.begin(), lease).commit();
+
+            FenceScenarios.assertRefused(ClaimRefusedException.Reason.STALE_SNAPSHOT, () -> db.claim(old, lease));
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.polylock.jdbc;
 import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
 import static io.polylock.jdbc.FenceFixture.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.polylock.Lease;
@@ -47,6 +48,23 @@ class PostgresFenceIT {
             FenceScenarios.cleanUp(db);
 
             FenceScenarios.assertRefused(STALE_SNAPSHOT, () -> db.claim(old, lease));
+        }
+    }
+
+    /** With statistics, the planner scans a small table, and a serializable scan conflicts with the claims of all other locks. */
+    @Test
+    void serializableTransactionsUnderDifferentLocksDoNotConflict() throws Exception {
+        try (FenceFixture db = new FenceFixture(SERVER.url())) {
+            Lease a = db.lease("a");
+            Lease b = db.lease("b");
+            db.claim(db.begin(), a, b).commit();
+            db.execute("ANALYZE polylock_fence");
+
+            Handle first = db.claim(db.begin(Connection.TRANSACTION_SERIALIZABLE), a);
+            Handle second = db.claim(db.begin(Connection.TRANSACTION_SERIALIZABLE), b);
+            first.commit();
+
+            assertThatCode(second::commit).doesNotThrowAnyException();
         }
     }
 

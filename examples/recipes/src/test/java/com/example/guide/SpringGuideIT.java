@@ -4,12 +4,14 @@ package com.example.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import com.example.recipes.CommitFaults;
 import com.example.shop.ShopApplication;
 import io.polylock.Lease;
-import io.polylock.LockException;
+import io.polylock.LeaseLostException;
+import io.polylock.LockBackendException;
 import io.polylock.LockManager;
+import io.polylock.LockTimeoutException;
 import io.polylock.ManagerOptions;
-import io.polylock.jdbc.ClaimRefusedException;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import io.polylock.spring.CurrentLease;
@@ -19,9 +21,13 @@ import io.polylock.spring.LockedCalls;
 import io.polylock.spring.ReactiveLease;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -29,7 +35,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
@@ -43,6 +48,8 @@ class SpringGuideIT {
 
     @AutoClose
     private static final PostgresServer SERVER = PostgresServer.start();
+
+    private static final CommitFaults FAULTS = new CommitFaults(SERVER.url());
 
     @AutoClose
     private final ConfigurableApplicationContext context = SpringApplication.run(
@@ -61,7 +68,7 @@ class SpringGuideIT {
     @Import({Accounts.class, Bank.class})
     static class Setup {
 
-        private final DataSource dataSource = new DriverManagerDataSource(SERVER.url());
+        private final DataSource dataSource = FAULTS.dataSource();
 
         @Bean
         JdbcClient database() {
@@ -128,7 +135,7 @@ class SpringGuideIT {
 
         // snippet: retry
         @Retryable(
-                includes = {ClaimRefusedException.class, LockException.class},
+                includes = {LockTimeoutException.class, LockBackendException.class},
                 delay = 100)
         @Locked(value = "accounts", key = "#id")
         @Transactional
@@ -182,6 +189,35 @@ class SpringGuideIT {
                         .query(String.class)
                         .list())
                 .containsExactly("accounts/1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"false", "true"})
+    void eachExampleBooksOnceIfTheStoreLosesItsData(String fence) {
+        try (RedisServer redis = RedisServer.start();
+                var onRedis = SpringApplication.run(
+                        Setup.class,
+                        "--polylock.fence=" + fence,
+                        "--polylock.answer-within=30s",
+                        "--shop.locks=" + redis.url())) {
+            Bank losing = onRedis.getBean(Bank.class);
+            List<ThrowingCallable> examples = List.of(
+                    () -> losing.chargeFee(1),
+                    () -> losing.withdraw(1, 50),
+                    () -> losing.deposit(1, -50),
+                    () -> onRedis.getBean(Accounts.class).withdraw(1, 50));
+            for (ThrowingCallable example : examples) {
+                for (CommitFaults.Moment moment : CommitFaults.Moment.values()) {
+                    long before = bank.balance(1);
+
+                    Optional<Throwable> failure = FAULTS.failureOf(moment, () -> redis.ask("FLUSHALL"), example);
+
+                    assertThat(bank.balance(1)).isEqualTo(before - 50);
+                    assertThat(failure.map(Throwable::getClass))
+                            .isEqualTo(fence.equals("true") ? Optional.empty() : Optional.of(LeaseLostException.class));
+                }
+            }
+        }
     }
 
     @Test

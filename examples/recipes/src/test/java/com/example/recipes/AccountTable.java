@@ -2,6 +2,9 @@
 package com.example.recipes;
 
 import io.polylock.servers.PostgresServer;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -11,7 +14,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 final class AccountTable implements AutoCloseable {
 
     private final PostgresServer server = PostgresServer.start();
-    private final DriverManagerDataSource dataSource = new DriverManagerDataSource(server.url());
+    private final CommitFaults faults = new CommitFaults(server.url());
+    private final DataSource dataSource = faults.dataSource();
     private final JdbcClient database = JdbcClient.create(dataSource);
 
     AccountTable() {
@@ -27,6 +31,13 @@ final class AccountTable implements AutoCloseable {
     /** Does what {@code @Transactional} does around a method. */
     TransactionTemplate transactions() {
         return new TransactionTemplate(new JdbcTransactionManager(dataSource));
+    }
+
+    /** Deletes all locks at a moment of the call's transaction, and returns the failure of the call. */
+    Optional<Throwable> failureAfterLoss(CommitFaults.Moment moment, ThrowingCallable call) {
+        JdbcClient outside = JdbcClient.create(new DriverManagerDataSource(server.url()));
+        return faults.failureOf(
+                moment, () -> outside.sql("DELETE FROM polylock").update(), call);
     }
 
     JdbcClient database() {

@@ -3,12 +3,14 @@ package com.example.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.polylock.LeaseLostException;
 import io.polylock.Leases;
 import io.polylock.LockManager;
 import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
 import io.polylock.jdbc.FencedTransactions;
 import io.polylock.servers.PostgresServer;
+import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.TestManagers;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -49,6 +51,30 @@ class FenceIT {
                                 .list())
                         .containsExactly(890, 1010);
             }
+        }
+    }
+
+    @Test
+    void aLossOfTheStoreBooksOnce() {
+        try (PostgresServer server = PostgresServer.start();
+                RedisServer redis = RedisServer.start();
+                LockManager locks = TestManagers.open(redis.url());
+                Handle sql = Jdbi.open(server.url())) {
+            CommitFaults faults = new CommitFaults(server.url());
+            Runnable flush = () -> redis.ask("FLUSHALL");
+            sql.execute("CREATE TABLE accounts AS SELECT generate_series(1, 2) AS id, 1000 AS cents");
+
+            for (CommitFaults.Moment moment : CommitFaults.Moment.values()) {
+                assertThat(faults.failureOf(moment, flush, () -> withJdbi(Jdbi.create(faults.dataSource()), locks)))
+                        .isEmpty();
+                assertThat(faults.failureOf(moment, flush, () -> onAConnection(faults.dataSource(), locks)))
+                        .containsInstanceOf(LeaseLostException.class);
+            }
+
+            assertThat(sql.select("SELECT cents FROM accounts ORDER BY id")
+                            .mapTo(int.class)
+                            .list())
+                    .containsExactly(670, 1030);
         }
     }
 

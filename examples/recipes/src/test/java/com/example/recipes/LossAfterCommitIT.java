@@ -2,7 +2,6 @@
 package com.example.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
@@ -13,9 +12,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A payment whose lock is lost after the commit is answered with its receipt, and is not made twice. */
@@ -26,7 +25,6 @@ class LossAfterCommitIT {
     private final LockManager locks = TestManagers.open(accounts.lockUrl());
     private final TransactionTemplate transaction = accounts.transactions();
     private final JdbcClient database = accounts.database();
-    private Runnable afterCommit = () -> {};
 
     record Receipt(long orderId, long cents) {}
 
@@ -68,35 +66,32 @@ class LossAfterCommitIT {
                 .param(order)
                 .param(cents)
                 .update();
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCommit() {
-                afterCommit.run();
-            }
-        });
+
         return new Receipt(order, cents);
     }
 
-    @Test
-    void theClientGetsTheReceiptAlthoughTheLockWasLostAfterTheCommit() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void theClientGetsTheReceiptAlthoughTheLockWasLost(CommitFaults.Moment moment) throws Exception {
         long balance = accounts.balance(1);
-        afterCommit = () -> assertThat(locks.revoke("orders/42")).isPresent();
+        long order = moment.name().hashCode();
+        Receipt receipt = new Receipt(order, 100);
 
-        assertThat(pay(42, 100)).isEqualTo(new Receipt(42, 100));
-        assertThat(pay(42, 100)).as("the client asks again").isEqualTo(new Receipt(42, 100));
+        assertThat(accounts.failureAfterLoss(
+                        moment, () -> assertThat(pay(order, 100)).isEqualTo(receipt)))
+                .isEmpty();
+        assertThat(pay(order, 100)).as("the client asks again").isEqualTo(receipt);
 
         assertThat(accounts.balance(1)).as("paid once").isEqualTo(balance - 100);
     }
 
     @Test
     void withoutTheRecipeTheClientGetsAnErrorForAPaymentThatWasMade() {
-        afterCommit = () -> assertThat(locks.revoke("orders/43")).isPresent();
-
-        assertThatThrownBy(() -> locks.lock("orders/43")
+        assertThat(accounts.failureAfterLoss(CommitFaults.Moment.AFTER, () -> locks.lock("orders/43")
                         .run(
                                 Duration.ofSeconds(30),
-                                lease -> transaction.executeWithoutResult(status -> charge(43, 100))))
-                .isInstanceOf(LeaseLostException.class);
+                                lease -> transaction.executeWithoutResult(status -> charge(43, 100)))))
+                .containsInstanceOf(LeaseLostException.class);
 
         assertThat(findReceipt(43)).isPresent();
     }

@@ -4,6 +4,7 @@ package com.example.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.Lease;
+import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** A transfer keeps every update if the lock is held until the commit, and loses one if it is not. */
@@ -64,6 +67,18 @@ class TransactionIT {
 
         assertThat(accounts.balance(1)).isEqualTo(600);
         assertThat(accounts.balance(2)).isEqualTo(1_400);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aTransferIsStoredOnceAndReportsTheLossOfItsLock(CommitFaults.Moment moment) {
+        accounts.execute("INSERT INTO account VALUES (4, 1000), (5, 1000) ON CONFLICT DO NOTHING");
+        long balance = accounts.balance(4);
+
+        assertThat(accounts.failureAfterLoss(moment, () -> transfer(8, 4, 5, 10)))
+                .containsInstanceOf(LeaseLostException.class);
+
+        assertThat(accounts.balance(4)).isEqualTo(balance - 10);
     }
 
     @Test

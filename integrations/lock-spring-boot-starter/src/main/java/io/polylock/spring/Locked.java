@@ -17,14 +17,15 @@ import org.springframework.aot.hint.annotation.Reflective;
  * @Locked(value = "orders", key = "#id")
  * @Transactional
  * public void pay(long id) {
- *     ledger.append(id, CurrentLease.get().fencingToken().orElseThrow()); // holds the lock "orders/42"
+ *     ledger.append(id); // holds the lock "orders/42"
  * }
  * }</pre>
  *
  * <p>The lock is acquired before a transaction of the method begins. It is released only after everything that the method wrote
  * is committed or rolled back, also in a transaction of the caller, and after the work that it returned has ended. Where the
- * starter cannot tell, it warns. If the lock is lost during a transaction, the transaction is rolled back, and the call ends with
- * {@link io.polylock.LeaseLostException}.
+ * starter cannot tell, it warns. If the manager has noticed a loss of the lock, the transaction is rolled back, and the call ends with
+ * {@link io.polylock.LeaseLostException}. A lock that the store forgets is noticed only at the next renewal or at the release, so that
+ * exception can also follow a commit. Do not retry it.
  *
  * <p>A method with several annotations gets all their locks or none, in the order of the lock names. The annotations must agree
  * on {@link #waitFor()}, {@link #ifLocked()} and {@link #releaseAfter()}.

@@ -20,8 +20,9 @@ import org.springframework.util.Assert;
 
 /**
  * A bean that runs work as if it were a {@link Locked} method, for code that computes its lock names or its wait. Unlike with the
- * {@link io.polylock.LockManager}, the transactions of the work are fenced, they roll back if the lock is lost, and a transaction of the
- * caller keeps the lock. Thread-safe.
+ * {@link io.polylock.LockManager}, the transactions of the work are fenced, they roll back if the manager has noticed a loss of the
+ * lock, and a transaction of the caller keeps the lock. A {@link io.polylock.LeaseLostException} can follow a commit, also with the fence,
+ * so do not retry it. Thread-safe.
  *
  * <pre>{@code
  * locked.run(List.of("accounts/" + id), Duration.ofSeconds(5), () -> transaction.executeWithoutResult(status -> pay(id)));
@@ -47,13 +48,18 @@ public final class LockedCalls {
      * @return the result of the work
      * @throws io.polylock.LockException as a {@link Locked} method does
      */
-    @SuppressWarnings("unchecked") // The proxy returns the result of the work.
     public <T extends @Nullable Object> T call(Collection<String> lockNames, Duration wait, Supplier<T> work) {
+        return callFrom(work.getClass().getNestHost(), lockNames, wait, work);
+    }
+
+    @SuppressWarnings("unchecked") // The proxy returns the result of the work.
+    private <T extends @Nullable Object> T callFrom(
+            Class<?> caller, Collection<String> lockNames, Duration wait, Supplier<T> work) {
         Assert.notEmpty(lockNames, "locked work needs at least one lock name");
         Assert.isTrue(!wait.isNegative(), "the wait must not be negative");
         SortedMap<String, LockSettings> locks = new TreeMap<>();
         lockNames.forEach(name -> locks.put(name, settings));
-        LockedMethod method = LockedMethod.ofWork("LockedCalls.call", wait);
+        LockedMethod method = LockedMethod.ofWork(caller, wait);
         ProxyFactory proxy =
                 new ProxyFactory(Supplier.class, (MethodInterceptor) call -> interceptor.run(call, method, locks));
         proxy.addAdvice((MethodInterceptor) LockedCall::invokeInnerAdvice);
@@ -63,7 +69,7 @@ public final class LockedCalls {
 
     /** Like {@link #call}, for work without a result. */
     public void run(Collection<String> lockNames, Duration wait, Runnable work) {
-        var unused = call(lockNames, wait, () -> {
+        var unused = callFrom(work.getClass().getNestHost(), lockNames, wait, () -> {
             work.run();
             return true;
         });

@@ -20,6 +20,7 @@ import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -74,6 +75,49 @@ record FenceRefusals(RunningShop shop) {
             shop.methods.required(shop::increment);
         });
         assertThat(shop.count()).isEqualTo(before + 3);
+    }
+
+    void aLockInsideATransactionWithASnapshotWarnsBeforeAnyRefusal() {
+        TransactionTemplate readCommitted = shop.template("first");
+        readCommitted.setIsolationLevel(ISOLATION_READ_COMMITTED);
+        readCommitted.executeWithoutResult(status -> shop.methods.required(shop::increment));
+        shop.methods.plain(() -> shop.repeatableRead(() -> shop.methods.required(shop::increment)));
+        assertThat(shop.log.messages()).isEmpty();
+
+        shop.repeatableRead(() -> {
+            shop.read();
+            shop.methods.required(() -> assertThat(shop.log.messages())
+                    .singleElement()
+                    .asString()
+                    .contains("Methods.required", "before the transaction begins", "READ_COMMITTED", "fenced = false"));
+        });
+    }
+
+    /** Spring names a transaction after the method that begins it. */
+    void aRepositoryThatWritesInItsOwnTransactionCausesAWarning() {
+        TransactionTemplate save = shop.template("first");
+        save.setName("org.springframework.data.jpa.repository.support.SimpleJpaRepository.save");
+        shop.log.clear();
+
+        shop.methods.required(() -> save.executeWithoutResult(status -> shop.increment()));
+        assertThat(shop.log.messages()).isEmpty();
+        shop.methods.plain(() -> save.executeWithoutResult(status -> shop.increment()));
+
+        assertThat(shop.log.messages()).singleElement().asString().contains("is not covered", "repository");
+    }
+
+    void theWarningOfLockedCallsNamesItsCallerAndItsFirstLock() {
+        shop.log.clear();
+
+        for (String name : List.of("orders/1", "orders/2")) {
+            shop.context.getBean(LockedCalls.class).run(List.of(name), Duration.ofSeconds(30), () -> {});
+        }
+
+        assertThat(shop.log.messages())
+                .singleElement()
+                .asString()
+                .contains("FenceRefusals", "orders/1", "LockManager")
+                .doesNotContain("fenced = false", "@");
     }
 
     void aBusyRowEndsTheWait() throws SQLException {

@@ -8,6 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Locks that are lost while a fenced call runs. */
 record FencedLosses(RunningShop shop) {
@@ -44,14 +51,56 @@ record FencedLosses(RunningShop shop) {
         long before = shop.count();
 
         assertThatExceptionOfType(LeaseLostException.class)
-                .isThrownBy(() -> shop.methods.required(() -> {
-                    shop.increment();
-                    lose();
-                    onOtherThread(() -> shop.methods.required(shop::increment));
-                    shop.increment();
-                }));
+                .isThrownBy(() -> shop.methods.required(this::hangUntilAborted));
 
         assertThat(shop.count()).isEqualTo(before + 1);
+    }
+
+    void theTransactionOfACallerReportsTheLossThatHasAbortedIt() {
+        long before = shop.count();
+
+        assertThatExceptionOfType(LeaseLostException.class)
+                .isThrownBy(() -> shop.transaction("first", () -> shop.methods.required(this::hangUntilAborted)));
+
+        assertThat(shop.count()).isEqualTo(before + 1);
+    }
+
+    void openInViewGetsANewConnectionAfterAnAbort() {
+        EntityManagerFactory entities = shop.context.getBean(EntityManagerFactory.class);
+        long before = shop.count();
+        try (EntityManager ofRequest = entities.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+            aHolderThatHangsLosesItsTransaction();
+            shop.methods.required(shop::increment);
+        } finally {
+            TransactionSynchronizationManager.unbindResource(entities);
+        }
+        assertThat(shop.count()).isEqualTo(before + 2);
+    }
+
+    /** The statement waits for a row that stays locked until the next holder has claimed. */
+    void aHolderThatHangsInAStatementLosesItsRow() throws SQLException {
+        try (Connection blocker = DriverManager.getConnection(shop.url);
+                var statement = blocker.createStatement()) {
+            blocker.setAutoCommit(false);
+            statement.execute("SELECT n FROM tally FOR UPDATE");
+
+            assertThatExceptionOfType(LeaseLostException.class)
+                    .isThrownBy(() -> shop.methods.required(() -> {
+                        lose();
+                        shop.increment();
+                    }));
+
+            shop.methods.required(shop::assertRowIsLocked);
+        }
+    }
+
+    /** The next holder adds one, for which it needs the row of this transaction. */
+    private void hangUntilAborted() {
+        shop.increment();
+        lose();
+        onOtherThread(() -> shop.methods.required(shop::increment));
+        shop.increment();
     }
 
     /** The pool lends a thread its last connection again, and the statement outlasts the grace of the fence. */

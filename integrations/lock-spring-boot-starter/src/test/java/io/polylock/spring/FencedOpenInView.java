@@ -31,6 +31,8 @@ record FencedOpenInView(RunningShop shop) {
 
         behindTheLastHolder(shop.methods::plain, change -> shop.transaction("first", change));
         assertThat(shop.count()).isEqualTo(22);
+        assertThat(shop.log.messages())
+                .anyMatch(message -> message.contains("loads entities before its first transaction"));
     }
 
     private void behindTheLastHolder(Consumer<Runnable> aroundAll, Consumer<Runnable> aroundChange)

@@ -44,6 +44,7 @@ class FencedTransactionsIT {
                 new FencedLosses(shop).aCommittedCallReturnsAlthoughItsLockIsGone();
                 new FencedLosses(shop).aLossThatTheMethodCouldSeeIsThrown();
                 new FencedLosses(shop).aHolderThatHangsLosesItsTransaction();
+                new FencedLosses(shop).theTransactionOfACallerReportsTheLossThatHasAbortedIt();
                 new FencedLosses(shop).aLossLeavesTheNextUserOfTheConnectionAlone();
                 new FenceScope(shop).anUnfencedLockRefusesNoCaller();
                 new FenceScope(shop).workWithoutAnAnnotationClaims();
@@ -54,6 +55,12 @@ class FencedTransactionsIT {
         }
         try (RunningShop shop = new RunningShop(url, "polylock.fence-table=order", "read-only-second=true")) {
             new FenceScope(shop).anotherTableAndAReadOnlyDatabase();
+        }
+        try (RunningShop shop = new RunningShop(url, "polylock.stale-data=fail")) {
+            new FenceRefusals(shop).aLockInsideATransactionWithASnapshotWarnsBeforeAnyRefusal();
+            new FenceRefusals(shop).aRepositoryThatWritesInItsOwnTransactionCausesAWarning();
+            new FenceRefusals(shop).theWarningOfLockedCallsNamesItsCallerAndItsFirstLock();
+            new FencedLosses(shop).aHolderThatHangsInAStatementLosesItsRow();
         }
         try (RunningShop shop = new RunningShop(url, "routing=true")) {
             new FenceScope(shop).aReadOnlyTargetOfARoutingDataSourceClaimsNothing();
@@ -72,6 +79,7 @@ class FencedTransactionsIT {
             new FencedOpenInView(shop).entitiesFromUnderTheLockAreNotCompared();
             new FencedOpenInView(shop).aVersionFromUnderTheLockStillRefusesAnOutdatedWrite();
             new FenceRefusals(shop).aKnownSnapshotIsRefusedBeforeTheMethod();
+            new FencedLosses(shop).openInViewGetsANewConnectionAfterAnAbort();
         }
         try (RunningShop shop = new RunningShop(url, "auto-commit=false", "jpa=true")) {
             new FencedOpenInView(shop).theSnapshotOfOpenInViewLosesNoUpdate();

@@ -20,10 +20,12 @@ public final class ClaimedLeases {
     private static final Duration GRACE = Duration.ofSeconds(1);
 
     private final BackendThreads threads;
+    private final FenceMaintenance maintenance;
     private final Map<Lease, String> positions = Collections.synchronizedMap(new WeakHashMap<>());
     private final Map<Lease, Set<Abort>> aborts = Collections.synchronizedMap(new WeakHashMap<>());
 
-    public ClaimedLeases(BackendThreads threads) {
+    public ClaimedLeases(BackendThreads threads, FenceMaintenance maintenance) {
+        this.maintenance = maintenance;
         this.threads = threads;
     }
 
@@ -37,8 +39,11 @@ public final class ClaimedLeases {
     }
 
     /** Plans the end of a transaction for the loss of any of the leases. Returns the step that cancels it, or waits for it. */
-    public Runnable abortOnLoss(List<Lease> leases, Runnable endOfTransaction) {
-        Abort abort = new Abort(endOfTransaction);
+    public Runnable abortOnLoss(List<Lease> leases, FenceTable.Holder holder, Runnable endOfConnection) {
+        Abort abort = new Abort(() -> {
+            endOfConnection.run();
+            maintenance.cancelStatementOf(holder);
+        });
         List<Set<Abort>> planned = leases.stream()
                 .map(lease -> aborts.computeIfAbsent(lease, this::watch))
                 .toList();

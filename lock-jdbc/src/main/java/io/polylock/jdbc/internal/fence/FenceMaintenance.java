@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Creates the fence table and deletes its idle rows, on a connection of its own in auto-commit mode. Thread-safe. */
+/** Creates the fence table, deletes its idle rows and cancels statements, each on a connection of its own. Thread-safe. */
 public final class FenceMaintenance {
 
     private static final Duration PERIOD = Duration.ofMinutes(15);
@@ -113,6 +113,16 @@ public final class FenceMaintenance {
                                             + " stay locked for hours; set " + setting
                                             + " in the database to more than the longest pause of a healthy transaction, and at most an hour"));
         }
+    }
+
+    /** Runs in the background, because the pool may have no free connection before the aborted holder has returned its own. */
+    public void cancelStatementOf(FenceTable.Holder holder) {
+        threads.tryCleanUp(
+                "abort",
+                () -> BestEffort.run(
+                        "the statement of an aborted holder was not cancelled",
+                        () -> connections.use(connection ->
+                                FenceTable.of(connection, name).cancelStatement(timed(connection), holder))));
     }
 
     /** Starts a cleanup in the background after the first claim, because a process may be short-lived, and then once in each period. */

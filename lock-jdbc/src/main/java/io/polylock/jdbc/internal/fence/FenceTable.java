@@ -70,7 +70,7 @@ public interface FenceTable {
         return claim(connection, rows);
     }
 
-    /** Locks the rows and compares them with the snapshot of the transaction. Takes that snapshot if there is none. */
+    /** Locks the rows and compares them with the snapshot of the transaction. Takes that snapshot if there is none, unless all rows are new. */
     default boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
         return false;
     }
@@ -107,4 +107,7 @@ public interface FenceTable {
 
     /** Ends the transaction of a connection that another thread uses. */
     void abort(Connection connection);
+
+    /** Cancels the statement of an aborted holder from another connection, if {@link #abort} has left it running. */
+    default void cancelStatement(FenceConnection connection, Holder holder) throws SQLException {}
 }

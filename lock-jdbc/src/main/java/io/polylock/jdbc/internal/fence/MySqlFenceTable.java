@@ -4,6 +4,7 @@ package io.polylock.jdbc.internal.fence;
 import static io.polylock.jdbc.internal.fence.FenceConnection.repeated;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.mysql.MySqlSession;
@@ -25,7 +26,10 @@ import java.util.stream.Stream;
 record MySqlFenceTable(FenceName name) implements FenceTable {
 
     private static final String INSERT =
-            "INSERT INTO $TABLE (name, token, keep_until) VALUES %s ON DUPLICATE KEY UPDATE %s";
+            "INSERT INTO $TABLE (name, token, claims, keep_until) VALUES %s ON DUPLICATE KEY UPDATE %s";
+    /** A row that was created only to be locked has no claims. Only the transaction that has created it sees such a row with its own token. */
+    private static final long NO_CLAIMS = 0;
+
     private static final String RAISE =
             "token = GREATEST(token, VALUES(token)), keep_until = GREATEST(keep_until, VALUES(keep_until)), claims = claims + 1";
 
@@ -66,9 +70,12 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
     private static final String IS_OPEN =
             "SELECT " + LOCATION + " FROM information_schema.PROCESSLIST WHERE ID = ? AND COMMAND <> 'Killed'";
 
+    private static final List<DriverValue> SESSION_OF_CONNECTOR_J =
+            List.of(DriverValue.of("com.mysql.cj.MysqlConnection", "getId"));
+
     @Override
     public List<Stored> claim(FenceConnection connection, List<Row> rows) throws SQLException {
-        insertOrUpdate(connection, rows, RAISE);
+        insertOrUpdate(connection, rows, NO_CLAIMS + 1, RAISE);
         return current(connection, rows);
     }
 
@@ -79,7 +86,7 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
 
     @Override
     public List<Stored> lock(FenceConnection connection, List<Row> rows) throws SQLException {
-        insertOrUpdate(connection, rows, KEEP);
+        insertOrUpdate(connection, rows, NO_CLAIMS, KEEP);
         return current(connection, rows);
     }
 
@@ -92,8 +99,10 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
 
     @Override
     public boolean findsStaleSnapshot(FenceConnection connection, List<Row> rows) throws SQLException {
-        insertOrUpdate(connection, rows, KEEP);
-        return !versions(connection, rows, READ_SNAPSHOT).equals(versions(connection, rows, READ_CURRENT));
+        insertOrUpdate(connection, rows, NO_CLAIMS, KEEP);
+        Set<List<?>> current = versions(connection, rows, READ_CURRENT);
+        boolean areNew = rows.stream().allMatch(row -> current.contains(List.of(row.name(), row.token(), NO_CLAIMS)));
+        return !areNew && !versions(connection, rows, READ_SNAPSHOT).equals(current);
     }
 
     @Override
@@ -103,9 +112,10 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
                 .contains(holder.location());
     }
 
-    private void insertOrUpdate(FenceConnection connection, List<Row> rows, String update) throws SQLException {
+    private void insertOrUpdate(FenceConnection connection, List<Row> rows, long claimsIfNew, String update)
+            throws SQLException {
         connection.update(
-                named(INSERT).formatted(repeated("(?, ?, UNIX_TIMESTAMP() + ?)", rows), update),
+                named(INSERT).formatted(repeated("(?, ?, " + claimsIfNew + ", UNIX_TIMESTAMP() + ?)", rows), update),
                 rows.stream()
                         .flatMap(row -> Stream.of(row.name().getBytes(UTF_8), row.token(), row.keepSeconds()))
                         .toList());
@@ -195,6 +205,17 @@ record MySqlFenceTable(FenceName name) implements FenceTable {
     @Override
     public void abort(Connection connection) {
         LentConnection.abort(connection);
+    }
+
+    /** Connector/J only closes its socket. Behind a proxy the driver knows another session id than the server, so no id is safe to kill. */
+    @Override
+    public void cancelStatement(FenceConnection connection, Holder holder) throws SQLException {
+        Optional<Long> ownId = DriverValue.read(SESSION_OF_CONNECTOR_J, connection.jdbc(), Long.class);
+        if (ownId.isPresent()
+                && PlainSql.isTrue(connection.jdbc(), "SELECT " + ownId.get() + " = CONNECTION_ID()")
+                && isOpen(connection, holder)) {
+            connection.update("KILL QUERY " + holder.id(), List.of());
+        }
     }
 
     private String named(String sql) {

@@ -36,12 +36,13 @@ record PostgresFenceTable(FenceName name) implements FenceTable {
 
     /**
      * Finds the rows by their positions. The index would pass each old version, and the server keeps all of them while a long job
-     * has a cursor open.
+     * has a cursor open. A serializable transaction skips this, because its scan would conflict with the claims of other locks.
      */
     private static final String CLAIM_AGAIN =
             """
             UPDATE $TABLE SET keep_until = greatest(keep_until, clock_timestamp() + make_interval(secs => ?))
-            WHERE ctid IN (%s) AND token || ' ' || name IN (%s)
+            WHERE current_setting('transaction_isolation') <> 'serializable'
+              AND ctid IN (%s) AND token || ' ' || name IN (%s)
             """
                     + RETURNING;
 

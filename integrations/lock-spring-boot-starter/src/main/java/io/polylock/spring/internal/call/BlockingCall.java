@@ -188,14 +188,8 @@ public final class BlockingCall {
         ThreadContext.Scope fenced = call.fence().enter(call, locks, wait);
         try (fenced) {
             return ThreadLeases.current().run(call, locks);
-        } catch (RuntimeException failure) {
-            if (failure instanceof LockTimeoutException busyRow && call.names().contains(busyRow.lockName())) {
-                throw call.translate(busyRow);
-            }
-            throw locks.stream()
-                    .flatMap(several -> several.lossBehind(failure).stream())
-                    .findFirst()
-                    .orElse(failure);
+        } catch (LockTimeoutException busyRow) {
+            throw call.names().contains(busyRow.lockName()) ? call.translate(busyRow) : busyRow;
         }
     }
 

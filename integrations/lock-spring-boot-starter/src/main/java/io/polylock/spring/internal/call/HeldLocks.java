@@ -19,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -35,9 +34,7 @@ public final class HeldLocks {
     public enum Claimed {
         NOTHING,
         /** They have stored the work, so a later loss does not fail the call. A retry would do the work twice. */
-        COMMITTED,
-        /** One has failed after a loss, which aborts its connection. */
-        ABORTED
+        COMMITTED
     }
 
     private record Work(CompletableFuture<?> end, Collection<String> names) {}
@@ -131,19 +128,6 @@ public final class HeldLocks {
     public void setClaimed(Claimed result) {
         boolean isCovered = isWorkDone() && fencedLeases().count() == leases.size();
         claimed = result == Claimed.COMMITTED && !isCovered ? Claimed.NOTHING : result;
-    }
-
-    /** Returns the loss that has caused the failure of an aborted connection. */
-    Optional<RuntimeException> lossBehind(RuntimeException failure) {
-        try {
-            if (claimed == Claimed.ABORTED && !(failure instanceof LeaseLostException)) {
-                requireHeld();
-            }
-            return Optional.empty();
-        } catch (LeaseLostException lost) {
-            lost.addSuppressed(failure);
-            return Optional.of(lost);
-        }
     }
 
     /** Returns the leases that the call which has acquired them lets the fence claim. */
@@ -265,10 +249,10 @@ public final class HeldLocks {
                 throw lost;
             }
             LogFactory.getLog(Locked.class)
-                    .warn(
-                            "The lock '" + lost.lockName()
-                                    + "' was lost, which causes no LeaseLostException, because a transaction of its call was committed under the fence."
-                                    + " Work outside that transaction was not protected: move it there, or set fenced = false to get the exception");
+                    .warn("The lock '" + lost.lockName()
+                            + "' was lost, which causes no LeaseLostException, because a transaction of its call was committed under the fence."
+                            + " Work outside that transaction was not protected: move it there, or "
+                            + acquiredBy.wayAroundFence() + " to get the exception");
         }
     }
 

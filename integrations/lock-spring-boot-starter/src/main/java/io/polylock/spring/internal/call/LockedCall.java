@@ -50,28 +50,26 @@ public record LockedCall(
 
     /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */
     public void reportStaleData(String cause, String remedy) {
-        staleData.report(method, stale(cause, remedy));
+        staleData.report(
+                this, "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy);
     }
 
-    public void warnOfStaleData(String cause, String remedy) {
-        staleData.warn(method, stale(cause, remedy));
-    }
-
-    private static String stale(String cause, String remedy) {
-        return "may not see what the previous holder of its lock wrote, because " + cause + ": " + remedy;
+    /** Warns once for each method. The problem is a sentence without its subject. */
+    public void warn(String problem) {
+        staleData.warn(this, problem);
     }
 
     /** Warns, or throws {@link IllegalStateException} if the application prefers a refusal. */
     public void reportEarlyRelease(String cause, String remedy) {
-        staleData.report(method, earlyRelease(cause, remedy));
+        staleData.report(this, earlyRelease(cause, remedy));
     }
 
     public void warnOfEarlyRelease(String cause, String remedy) {
-        staleData.warn(method, earlyRelease(cause, remedy));
+        warn(earlyRelease(cause, remedy));
     }
 
     public void warnOfMissingFence(String cause, String remedy) {
-        staleData.warn(method, "is not covered by polylock.fence, because " + cause + ": " + remedy);
+        warn("is not covered by polylock.fence, because " + cause + ": " + remedy);
     }
 
     private static String earlyRelease(String cause, String remedy) {
@@ -81,7 +79,7 @@ public record LockedCall(
     /** Work without an annotation has no method for the translator. */
     RuntimeException translate(LockTimeoutException timeout) {
         Method ofBean = AopUtils.getMostSpecificMethod(invocation.getMethod(), LockedMethods.targetTypeOf(invocation));
-        return method.locks().isEmpty()
+        return !method.isAnnotated()
                 ? timeout
                 : Objects.requireNonNullElse(translator.translate(timeout, ofBean, invocation.getArguments()), timeout);
     }

@@ -2,7 +2,6 @@
 package io.polylock.spring.internal.call;
 
 import io.polylock.spring.Locked;
-import io.polylock.spring.internal.method.LockedMethod;
 import io.polylock.spring.internal.support.OneTimeWarnings;
 import io.polylock.spring.internal.support.PolylockProperties.Reaction;
 
@@ -17,20 +16,27 @@ public final class StaleData {
     }
 
     /** Warns or refuses the call. The problem is a sentence without its subject, and the same for all calls of the method. */
-    void report(LockedMethod method, String problem) {
+    void report(LockedCall call, String problem) {
         if (reaction == Reaction.FAIL) {
-            throw new IllegalStateException("@Locked refuses the call of " + method + ". It " + problem);
+            throw new IllegalStateException("@Locked refuses the call of " + call.method() + ". It " + problem);
         }
-        warn(method, problem);
+        warn(call, problem);
     }
 
     /** For a problem that shows too late for a refusal. */
-    void warn(LockedMethod method, String problem) {
-        warnings.warn("The @Locked method " + method + " " + problem);
+    void warn(LockedCall call, String problem) {
+        warnings.warn(call.method() + problem, subjectOf(call) + " " + problem);
     }
 
     /** For a limit that a correct method has too. */
-    public void inform(LockedMethod method, String limit) {
-        warnings.inform("The @Locked method " + method + " " + limit);
+    public void inform(LockedCall call, String limit) {
+        warnings.inform(call.method() + limit, subjectOf(call) + " " + limit);
+    }
+
+    private static String subjectOf(LockedCall call) {
+        return call.method().isAnnotated()
+                ? "The @Locked method " + call.method()
+                : "The work of " + call.method() + " under the lock '"
+                        + call.locks().firstKey() + "'";
     }
 }

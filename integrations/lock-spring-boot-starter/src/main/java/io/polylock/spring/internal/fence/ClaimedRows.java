@@ -23,7 +23,7 @@ final class ClaimedRows {
     private final Map<Lease, Claim.Watch> watches = new HashMap<>();
     private final Map<Claim, Lease> borrowed = new HashMap<>();
     private final Map<String, Lease> lent = new HashMap<>();
-    private Runnable beforeEarlyComparison = () -> {};
+
     private boolean wasLostWhileWatched;
 
     boolean isEmpty() {
@@ -71,17 +71,6 @@ final class ClaimedRows {
     /** Leaves out those that have ended. */
     List<Lease> lentLeases() {
         return lent.values().stream().filter(Lease::isHeld).toList();
-    }
-
-    void beforeEarlyComparison(Runnable warning) {
-        beforeEarlyComparison = warning;
-    }
-
-    void confirmEarly() {
-        if (!unconfirmed.isEmpty()) {
-            beforeEarlyComparison.run();
-            confirm();
-        }
     }
 
     void confirm() {

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.fence;
 
+import io.polylock.LeaseLostException;
 import io.polylock.spring.internal.transaction.OpenTransaction;
 import io.polylock.spring.internal.transaction.TransactionEvents;
+import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -14,6 +18,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 /** Lets the transactions of one manager claim the rows of the locks that their thread holds. Runs after {@link TransactionEvents}. */
 record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
         implements TransactionExecutionListener {
+
+    /** The losses that have aborted transactions. Spring swallows the exceptions of the callback that finds them. */
+    private static final Map<TransactionExecution, LeaseLostException> ABORTED =
+            Collections.synchronizedMap(new WeakHashMap<>());
 
     @Override
     public void beforeBegin(TransactionExecution transaction) {
@@ -30,7 +38,7 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
             if (!open.isReadOnly()) {
                 database.prepare(); // The transaction holds no connection yet.
             }
-            open.setClaims(new FencedTransaction(database, open));
+            open.setClaims(new FencedTransaction(database, open, lost -> ABORTED.put(transaction, lost)));
         });
     }
 
@@ -79,6 +87,16 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
     @Override
     public void beforeRollback(TransactionExecution transaction) {
         fenced(transaction).ifPresent(FencedTransaction::completed);
+    }
+
+    /** Reports the loss of the lock in place of the error of the aborted connection. */
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+        LeaseLostException lost = ABORTED.remove(transaction);
+        if (lost != null) {
+            Optional.ofNullable(failure).ifPresent(lost::addSuppressed);
+            throw lost;
+        }
     }
 
     private static Optional<FencedTransaction> fenced(TransactionExecution transaction) {

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.stream.Stream;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** A running blocking call with a fenced lease. Says what the fence does not cover of it. */
 final class FencedCall {
@@ -29,8 +30,7 @@ final class FencedCall {
     /** The innermost first. */
     private static final ThreadLocal<Deque<FencedCall>> OF_THREAD = ThreadLocal.withInitial(ArrayDeque::new);
 
-    private static final String REMEDY =
-            "if it changes an SQL database, put @Transactional on it, with a JDBC or JPA transaction manager that is a bean; otherwise set fenced = false";
+    private static final String ONE_TRANSACTION = "read and write in the same transaction";
 
     private final LockedCall call;
     private final List<HeldLocks> locks;
@@ -129,6 +129,9 @@ final class FencedCall {
         EntityManagers.sessionsOn(database.dataSource())
                 .filter(HibernateSession::isIdleWithEntities)
                 .forEach(session -> {
+                    call.warn(
+                            "loads entities before its first transaction, so the fence updates them while the method runs, or fails if it cannot: "
+                                    + ONE_TRANSACTION);
                     session.useIdleConnection(
                             idle -> database.excludeEarlierHolders(idle, wait.remaining(), leasesOfThread()));
                     session.refresh(call, RefreshTime.BEFORE_FIRST_CLAIM);
@@ -153,10 +156,19 @@ final class FencedCall {
         for (FencedCall fenced : OF_THREAD.get()) {
             fenced.hasClaimed = true;
             if (fenced.hasReadWithoutRows) {
+                fenced.call.warnOfMissingFence("it reads in one transaction and writes in another", ONE_TRANSACTION);
+            } else if (fenced.ranOutsideTransaction && isInTransactionOfRepository()) {
                 fenced.call.warnOfMissingFence(
-                        "it reads in one transaction and writes in another", "read and write in the same transaction");
+                        "a repository writes in a transaction of its own, which does not include earlier queries",
+                        ONE_TRANSACTION);
             }
         }
+    }
+
+    /** Spring names a transaction after the method that begins it, such as {@code SimpleJpaRepository.save}. */
+    private static boolean isInTransactionOfRepository() {
+        return String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName())
+                .startsWith("org.springframework.data.");
     }
 
     /** Tells the running calls what has become of a transaction that began under their locks. */
@@ -170,9 +182,14 @@ final class FencedCall {
                 claimed == HeldLocks.Claimed.COMMITTED && ranOutsideTransaction && !leases().allMatch(Lease::isHeld);
         locks.forEach(several -> several.setClaimed(isCutShort ? HeldLocks.Claimed.NOTHING : claimed));
         if (ranOutsideTransaction && hasClaimed) {
-            call.staleData().inform(call.method(), "is fenced only within each transaction that it begins: " + REMEDY);
+            call.staleData().inform(call, "is fenced only within each transaction that it begins: " + ONE_TRANSACTION);
         } else if (ranOutsideTransaction) {
-            call.warnOfMissingFence("it ran without a JDBC or JPA transaction that can write", REMEDY);
+            call.warnOfMissingFence(
+                    "it ran without a JDBC or JPA transaction that can write",
+                    "if it changes an SQL database, use "
+                            + (call.method().isAnnotated() ? "@Transactional" : "a TransactionTemplate")
+                            + " with a JDBC or JPA transaction manager that is a bean; otherwise "
+                            + call.method().wayAroundFence());
         }
     }
 }

@@ -2,10 +2,12 @@
 package io.polylock.spring.internal.fence;
 
 import io.polylock.Lease;
+import io.polylock.LeaseLostException;
 import io.polylock.jdbc.Claim;
 import io.polylock.jdbc.Fence;
 import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockedCall;
+import io.polylock.spring.internal.call.ThreadLeases;
 import io.polylock.spring.internal.hibernate.HibernateSession;
 import io.polylock.spring.internal.support.OpenInView;
 import io.polylock.spring.internal.transaction.EntityManagers;
@@ -22,9 +24,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * A JDBC or JPA transaction, and the rows of the fence that it holds. If an outer transaction of the thread holds a row, an inner one
@@ -34,6 +39,11 @@ final class FencedTransaction implements OpenTransaction.Claims {
 
     private final FencedDatabase database;
     private final OpenTransaction open;
+    private final Consumer<LeaseLostException> onAbort;
+
+    /** Asks once, because the driver may send a query for the isolation level. */
+    private final Supplier<Boolean> mayHaveSnapshot =
+            SingletonSupplier.of(() -> canClaim() && Snapshots.isKeptBy(connection()));
 
     /** Without auto-commit, an entity manager of open-in-view brings the snapshot of its earlier queries into the transaction. */
     private final boolean continuesSnapshot =
@@ -56,7 +66,8 @@ final class FencedTransaction implements OpenTransaction.Claims {
     private Optional<ConnectionHolder> holder = Optional.empty();
 
     /** Runs before the begin. */
-    FencedTransaction(FencedDatabase database, OpenTransaction open) {
+    FencedTransaction(FencedDatabase database, OpenTransaction open, Consumer<LeaseLostException> onAbort) {
+        this.onAbort = onAbort;
         this.database = database;
         this.open = open;
         this.isConnected = !database.isLazy();
@@ -108,14 +119,14 @@ final class FencedTransaction implements OpenTransaction.Claims {
         if (missing.isEmpty() || isReadOnly()) {
             return;
         }
+        if (isConnected && mayHaveSnapshot.get()) {
+            call.warn(
+                    "takes its lock inside a transaction that keeps a snapshot, and the fence refuses that transaction if the snapshot is stale."
+                            + " On MySQL and MariaDB the refusal can come after the method has run, and the check at an inner transaction takes the snapshot early:"
+                            + " take the locks before the transaction begins, use READ_COMMITTED, or "
+                            + call.method().wayAroundFence() + " if the lock guards no SQL data");
+        }
         whenConnected(() -> claim(missing, hasRead() ? database.fence()::claim : database.fence()::reserve));
-        rows.beforeEarlyComparison(() -> {
-            if (Snapshots.isKeptBy(connection())) {
-                call.warnOfStaleData(
-                        "the fence takes the snapshot of its caller's transaction when an inner transaction begins",
-                        "put all @Locked annotations on the method that begins the outer one, or set fenced = false");
-            }
-        });
         if (isLentByWritableCaller(missing) && Snapshots.isKeptBy(connection())) {
             call.reportStaleData(
                     "its caller has two transactions in one database, and the fence checks the snapshot of the outer one only",
@@ -183,7 +194,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
             for (FencedTransaction lender : outer()) {
                 if (own.removeAll(rows.borrow(lender.rows, own, connection()))) {
                     // A refusal after the commit of this transaction would make a retry repeat its work.
-                    lender.orRefuse(lender.rows::confirmEarly);
+                    lender.orRefuse(lender.rows::confirm);
                 }
             }
             rows.add(method.make(connection(), FencedCall.remainingWait(), own), own, connection());
@@ -250,11 +261,27 @@ final class FencedTransaction implements OpenTransaction.Claims {
                             ? Optional.of(connection())
                             : Optional.empty(),
                     rows.lentLeases());
-        } else if (rows.wasLostWhileWatched()
-                && (status == TransactionSynchronization.STATUS_UNKNOWN || ask(Connection::isClosed))) {
-            FencedCall.transactionEnded(HeldLocks.Claimed.ABORTED);
         }
+        boolean isAborted = rows.wasLostWhileWatched()
+                && (status == TransactionSynchronization.STATUS_UNKNOWN || ask(Connection::isClosed));
         holder = Optional.empty();
+        if (isAborted) {
+            afterAbort();
+        }
+    }
+
+    /** Finds the loss for the caller, and takes the aborted connection away from open-in-view, which would use it for a retry. */
+    private void afterAbort() {
+        FencedCall.transactionEnded(HeldLocks.Claimed.NOTHING);
+        try {
+            ThreadLeases.requireHeld();
+            open.requireHeld();
+        } catch (LeaseLostException lost) {
+            onAbort.accept(lost);
+        }
+        if (SpringTransactions.HAS_JPA) {
+            EntityManagers.sessionAmong(open.ownResources()).ifPresent(HibernateSession::returnConnection);
+        }
     }
 
     static boolean lacksAutoCommit(Connection connection) {

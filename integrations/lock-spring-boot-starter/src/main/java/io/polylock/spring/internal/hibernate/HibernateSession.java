@@ -104,6 +104,11 @@ public record HibernateSession(SessionImplementor session) {
         }
     }
 
+    /** The session borrows another connection for its next statement. */
+    public void returnConnection() {
+        session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
+    }
+
     public void refresh(LockedCall call, RefreshTime time) {
         new EntityRefresh(session, call, time).runOutsideTransaction();
     }

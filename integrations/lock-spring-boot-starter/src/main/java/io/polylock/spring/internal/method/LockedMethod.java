@@ -35,10 +35,12 @@ public record LockedMethod(
         IfLocked ifLocked,
         FailedHolds failedHolds) {
 
-    /** Describes work that is locked without an annotation. */
-    public static LockedMethod ofWork(String description, Duration waitFor) {
+    private static final String WORK = "LockedCalls.call";
+
+    /** Describes work that a class locks without an annotation. */
+    public static LockedMethod ofWork(Class<?> caller, Duration waitFor) {
         return new LockedMethod(
-                description,
+                WORK + " in " + caller.getName(),
                 Object.class,
                 ResultKind.VALUE,
                 List.of(),
@@ -50,6 +52,9 @@ public record LockedMethod(
 
     /** Returns the fixed parts of the lock names, or the description if there are none. */
     public String name() {
+        if (!isAnnotated()) {
+            return WORK;
+        }
         String fixed = locks.stream()
                 .map(DeclaredLock::name)
                 .filter(name -> !name.isEmpty())
@@ -57,6 +62,15 @@ public record LockedMethod(
                 .sorted()
                 .collect(Collectors.joining(", "));
         return fixed.isEmpty() ? description : fixed;
+    }
+
+    public boolean isAnnotated() {
+        return !locks.isEmpty();
+    }
+
+    /** Returns the advice for a lock that needs no fence. */
+    public String wayAroundFence() {
+        return isAnnotated() ? "set fenced = false" : "lock through the LockManager";
     }
 
     /** Returns true if a call may claim the row of this lock. */

@@ -12,13 +12,18 @@ public final class OneTimeWarnings {
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     public void warn(String message) {
-        if (logged.add(message)) {
+        warn(message, message);
+    }
+
+    /** Logs only the first message with this key. */
+    public void warn(String key, String message) {
+        if (logged.add(key)) {
             LogFactory.getLog(Locked.class).warn(message);
         }
     }
 
-    public void inform(String message) {
-        if (logged.add(message)) {
+    public void inform(String key, String message) {
+        if (logged.add(key)) {
             LogFactory.getLog(Locked.class).info(message);
         }
     }

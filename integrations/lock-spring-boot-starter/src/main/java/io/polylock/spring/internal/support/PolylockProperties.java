@@ -36,7 +36,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
  * @param staleData Whether a @Locked method that may get data from before its lock, or release the lock before its work has ended, causes a warning or fails.
  * @param fence Whether each JDBC or JPA transaction of a @Locked method first claims the rows of its locks in the table polylock_fence
- *     of its database, so that it cannot lose an update. Needs lock-jdbc.
+ *     of its database, which protects what it then reads and writes against a lost lock. Needs lock-jdbc.
  * @param fenceTable Table of the fence, with or without a schema. Applications that keep their locks apart, for example by
  *     polylock.key-prefix, need a table each.
  * @param connectWithin Time for the first connection to the store, during which calls may outlast their wait.

@@ -236,7 +236,7 @@ public final class OpenTransaction {
     }
 
     /** @throws LeaseLostException if a lock is lost under which the transaction may have written */
-    void requireHeld() {
+    public void requireHeld() {
         used.forEach(HeldLocks::requireHeld);
     }
 

@@ -116,6 +116,7 @@ public final class SpringTransactions implements Transactions {
         for (Connection connection : Jdbc.connections(resources.stream()).toList()) {
             try {
                 if (transaction.getClass().getName().startsWith("org.springframework.jdbc.")
+                        && !connection.isClosed()
                         && PrivateMembers.read(
                                         transaction,
                                         RESTORES_AUTO_COMMIT,
