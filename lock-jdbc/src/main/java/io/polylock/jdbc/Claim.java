@@ -234,7 +234,7 @@ public final class Claim {
                         + (isConfirmed
                                 ? ""
                                 : "; the locked method has run, wholly or in part, so a retry repeats its calls to other systems")
-                        + "; retry in a new transaction, and acquire all locks before it begins, or use @Locked(fenced = false) if the lock guards no data of this transaction");
+                        + "; retry in a new transaction, and acquire all locks before it begins");
     }
 
     private LockTimeoutException busyRow() {

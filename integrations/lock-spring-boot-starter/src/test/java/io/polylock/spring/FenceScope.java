@@ -90,5 +90,7 @@ record FenceScope(RunningShop shop) {
             shop.read();
             shop.assertRowIsLocked();
         });
+        shop.repeatableRead(() -> shop.methods.required(shop::read));
+        assertThat(shop.log.messages()).singleElement().asString().contains("keeps a snapshot");
     }
 }

@@ -13,7 +13,12 @@ import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Locks that are lost while a fenced call runs. */
@@ -58,9 +63,20 @@ record FencedLosses(RunningShop shop) {
 
     void theTransactionOfACallerReportsTheLossThatHasAbortedIt() {
         long before = shop.count();
+        AtomicLong rollbacks = new AtomicLong();
+        shop.context
+                .getBean("first", AbstractPlatformTransactionManager.class)
+                .addListener(new TransactionExecutionListener() {
+                    @Override
+                    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+                        rollbacks.incrementAndGet();
+                    }
+                });
 
         assertThatExceptionOfType(LeaseLostException.class)
                 .isThrownBy(() -> shop.transaction("first", () -> shop.methods.required(this::hangUntilAborted)));
+
+        assertThat(rollbacks).as("seen by a later listener").hasValue(1);
 
         assertThat(shop.count()).isEqualTo(before + 1);
     }

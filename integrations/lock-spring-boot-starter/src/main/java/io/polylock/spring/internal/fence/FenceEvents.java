@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
-import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /** Lets the transactions of one manager claim the rows of the locks that their thread holds. Runs after {@link TransactionEvents}. */
-record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
+record FenceEvents(AbstractPlatformTransactionManager manager, FencedDatabase database)
         implements TransactionExecutionListener {
 
     /** The losses that have aborted transactions. Spring swallows the exceptions of the callback that finds them. */
@@ -95,6 +95,11 @@ record FenceEvents(PlatformTransactionManager manager, FencedDatabase database)
         LeaseLostException lost = ABORTED.remove(transaction);
         if (lost != null) {
             Optional.ofNullable(failure).ifPresent(lost::addSuppressed);
+            // Spring calls no further listener after an exception.
+            manager.getTransactionExecutionListeners().stream()
+                    .dropWhile(listener -> !equals(listener))
+                    .skip(1)
+                    .forEach(later -> later.afterRollback(transaction, failure));
             throw lost;
         }
     }

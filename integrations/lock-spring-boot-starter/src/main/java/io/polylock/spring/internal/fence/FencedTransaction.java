@@ -119,18 +119,22 @@ final class FencedTransaction implements OpenTransaction.Claims {
         if (missing.isEmpty() || isReadOnly()) {
             return;
         }
-        if (isConnected && mayHaveSnapshot.get()) {
-            call.warn(
-                    "takes its lock inside a transaction that keeps a snapshot, and the fence refuses that transaction if the snapshot is stale."
-                            + " On MySQL and MariaDB the refusal can come after the method has run, and the check at an inner transaction takes the snapshot early:"
-                            + " take the locks before the transaction begins, use READ_COMMITTED, or "
-                            + call.method().wayAroundFence() + " if the lock guards no SQL data");
-        }
+        whenConnected(() -> warnOfSnapshot(call));
         whenConnected(() -> claim(missing, hasRead() ? database.fence()::claim : database.fence()::reserve));
         if (isLentByWritableCaller(missing) && Snapshots.isKeptBy(connection())) {
             call.reportStaleData(
                     "its caller has two transactions in one database, and the fence checks the snapshot of the outer one only",
                     "put all @Locked annotations on the method that begins the inner transaction");
+        }
+    }
+
+    private void warnOfSnapshot(LockedCall call) {
+        if (mayHaveSnapshot.get()) {
+            call.warn(
+                    "takes its lock inside a transaction that keeps a snapshot, and the fence refuses that transaction if the snapshot is stale."
+                            + " On MySQL and MariaDB the refusal can come after the method has run, and the check at an inner transaction takes the snapshot early:"
+                            + " take the locks before the transaction begins, use READ_COMMITTED, or "
+                            + call.method().wayAroundFence() + " if the lock guards no SQL data");
         }
     }
 
