@@ -1,16 +1,21 @@
-local function read(key, foreign, command)
+-- Returns the values of several companions, in the order of their keys.
+local companion_keys = KEYS
+
+-- Returns false for a missing key, and '' for a key of another type.
+-- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
+local function read(key, command)
   local value = redis.pcall(command or 'get', key)
   if type(value) ~= 'table' then
     return value
   end
   if string.find(value.err, 'WRONGTYPE', 1, true) then
-    return foreign
+    return ''
   end
   return redis.call(command or 'get', key)
 end
 
 local companions = {}
-for i, key in ipairs(KEYS) do
-  companions[i] = read(key, '')
+for i, key in ipairs(companion_keys) do
+  companions[i] = read(key)
 end
 return companions

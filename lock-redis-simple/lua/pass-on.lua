@@ -1,14 +1,23 @@
-local function read(key, foreign, command)
+-- Signals the next waiting backend if the lock is free, because the last one no longer needs it or does not respond.
+local lock_key, waiting_key = KEYS[1], KEYS[2]
+local NOT_SIGNALLED, SIGNALLED = 0, 1
+
+-- Returns false for a missing key, and '' for a key of another type.
+-- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
+local function read(key, command)
   local value = redis.pcall(command or 'get', key)
   if type(value) ~= 'table' then
     return value
   end
   if string.find(value.err, 'WRONGTYPE', 1, true) then
-    return foreign
+    return ''
   end
   return redis.call(command or 'get', key)
 end
 
+-- Publishes the release to the first channel of the list that has a subscriber, and removes the channels up to it.
+-- own is the caller's channel if it waits too. It is the last choice and moves to the end, so that backends take turns.
+-- Returns whether a missing permission prevented the message, and the channel of the list that has received it.
 local function signal(list, own)
   if own then
     redis.pcall('lrem', list, 1, own)
@@ -19,7 +28,7 @@ local function signal(list, own)
   end
   local function publish(channel)
     local sharded = string.find(channel, '{', 1, true)
-    return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
+    return redis.pcall(sharded and 'spublish' or 'publish', channel, lock_key)
   end
   local forbidden = false
   while type(first) == 'string' do
@@ -42,8 +51,8 @@ local function signal(list, own)
   return forbidden, not forbidden and type(first) == 'string' and first
 end
 
-if read(KEYS[1], '') then
-  return 0
+if read(lock_key) then
+  return NOT_SIGNALLED
 end
-local _, signalled = signal(KEYS[2])
-return signalled and 1 or 0
+local _, signalled = signal(waiting_key)
+return signalled and SIGNALLED or NOT_SIGNALLED

@@ -1,13 +1,18 @@
-local function read(key, foreign, command)
+-- Publishes an empty message, unless the server is a replica. Returns the number of subscribers.
+local any_key, channel = KEYS[1], ARGV[1]
+
+-- Returns false for a missing key, and '' for a key of another type.
+-- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
+local function read(key, command)
   local value = redis.pcall(command or 'get', key)
   if type(value) ~= 'table' then
     return value
   end
   if string.find(value.err, 'WRONGTYPE', 1, true) then
-    return foreign
+    return ''
   end
   return redis.call(command or 'get', key)
 end
 
-read(KEYS[1], '', 'getex')
-return redis.call('publish', ARGV[1], '')
+read(any_key, 'getex')
+return redis.call('publish', channel, '')

@@ -1,1 +1,4 @@
-return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2], 'get')
+-- Stores the settings of a client of the quorum. Returns those that it replaces, or nil.
+local settings_key, settings, ttl = KEYS[1], ARGV[1], ARGV[2]
+
+return redis.call('set', settings_key, settings, 'px', ttl, 'get')

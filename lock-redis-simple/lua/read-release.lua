@@ -1,29 +1,41 @@
+-- Removes a reader. The last one frees the lock and signals all waiting backends. Only the first key is required.
+local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+local owner = ARGV[1]
+
 local retention = tonumber(table.remove(ARGV))
-local function read(key, foreign, command)
+local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
+local HELD_UNSIGNALLED = 2 -- the user may not publish
+
+-- Returns false for a missing key, and '' for a key of another type.
+-- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
+local function read(key, command)
   local value = redis.pcall(command or 'get', key)
   if type(value) ~= 'table' then
     return value
   end
   if string.find(value.err, 'WRONGTYPE', 1, true) then
-    return foreign
+    return ''
   end
   return redis.call(command or 'get', key)
 end
 
-local held = read(KEYS[1], '', 'getex')
-local group = held and string.match(held, '^(%x+) shared %x+=%d')
+local held = read(lock_key, 'getex') -- after this first write, a full server accepts SET
+local GROUP_ID = '^(%x+) shared %x+=%d' -- matches the value of a lock that readers hold
+local group = held and string.match(held, GROUP_ID)
 local entries = group and held or ''
+
 local function store(members, expiry)
-  redis.call('set', KEYS[1], group .. ' shared ' .. members, 'pxat', expiry)
+  redis.call('set', lock_key, group .. ' shared ' .. members, 'pxat', expiry)
 end
 
+-- Each reader has an entry OWNER=END. own is the caller's end, and last is the latest end of the others.
 local time = redis.call('time')
 local now = time[1] * 1000000 + time[2]
 local millis = math.floor(now / 1000)
 local own, others, last = false, {}, 0
 for entry, reader, digits in string.gmatch(entries, '((%x+)=(%d+))') do
   local ends = tonumber(digits)
-  if ends >= millis and reader == ARGV[1] then
+  if ends >= millis and reader == owner then
     own = ends
   elseif ends >= millis then
     others[#others + 1] = entry
@@ -32,36 +44,55 @@ for entry, reader, digits in string.gmatch(entries, '((%x+)=(%d+))') do
 end
 local function store_members(own_end)
   if own_end then
-    others[#others + 1] = ARGV[1] .. '=' .. string.format('%.0f', own_end)
+    others[#others + 1] = owner .. '=' .. string.format('%.0f', own_end)
   end
   store(table.concat(others, ' '), string.format('%.0f', math.max(last, own_end or 0)))
 end
 
 if not own then
-  return held and -1 or 0
+  return held and OTHER_OWNER or ABSENT
 end
 
 if #others > 0 then
-local slack = math.min(retention / 6, 600000)
+  local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed
 
   store_members()
   local unused_ttl = own - last
   retention = retention + last - millis
 
-if unused_ttl > slack and KEYS[2] then
+  -- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
+  if unused_ttl > slack and companion_key then
+    pcall(function()
+      local token = tonumber(string.match(read(companion_key) or '', '^(%d+) %x+ '))
+      if token then
+        local time = redis.call('time')
+        local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
+        redis.call('pexpire', companion_key, string.format('%.0f', math.max(0, ahead) + retention))
+      end
+    end)
+  end
+
+  return HELD
+end
+
+local unused_ttl = redis.call('pttl', lock_key)
+redis.call('del', lock_key)
+local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed
+-- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
+if unused_ttl > slack and companion_key then
   pcall(function()
-    local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
+    local token = tonumber(string.match(read(companion_key) or '', '^(%d+) %x+ '))
     if token then
       local time = redis.call('time')
       local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
-      redis.call('pexpire', KEYS[2], string.format('%.0f', math.max(0, ahead) + retention))
+      redis.call('pexpire', companion_key, string.format('%.0f', math.max(0, ahead) + retention))
     end
   end)
 end
 
-  return 1
-end
-
+-- Publishes the release to the first channel of the list that has a subscriber, and removes the channels up to it.
+-- own is the caller's channel if it waits too. It is the last choice and moves to the end, so that backends take turns.
+-- Returns whether a missing permission prevented the message, and the channel of the list that has received it.
 local function signal(list, own)
   if own then
     redis.pcall('lrem', list, 1, own)
@@ -72,7 +103,7 @@ local function signal(list, own)
   end
   local function publish(channel)
     local sharded = string.find(channel, '{', 1, true)
-    return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
+    return redis.pcall(sharded and 'spublish' or 'publish', channel, lock_key)
   end
   local forbidden = false
   while type(first) == 'string' do
@@ -95,6 +126,7 @@ local function signal(list, own)
   return forbidden, not forbidden and type(first) == 'string' and first
 end
 
+-- Publishes to all channels, and keeps the list. Without the permission to read the list, signals only the first.
 local function signal_all(list)
   local waiting = redis.pcall('lrange', list, 0, -1)
   if waiting.err then
@@ -103,23 +135,9 @@ local function signal_all(list)
   local forbidden = false
   for _, channel in ipairs(waiting) do
     local sharded = string.find(channel, '{', 1, true)
-    forbidden = type(redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])) == 'table' or forbidden
+    forbidden = type(redis.pcall(sharded and 'spublish' or 'publish', channel, lock_key)) == 'table' or forbidden
   end
   return forbidden
 end
 
-local slack = math.min(retention / 6, 600000)
-local unused_ttl = redis.call('pttl', KEYS[1])
-redis.call('del', KEYS[1])
-if unused_ttl > slack and KEYS[2] then
-  pcall(function()
-    local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
-    if token then
-      local time = redis.call('time')
-      local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
-      redis.call('pexpire', KEYS[2], string.format('%.0f', math.max(0, ahead) + retention))
-    end
-  end)
-end
-
-return signal_all(KEYS[3]) and 2 or 1
+return signal_all(waiting_key) and HELD_UNSIGNALLED or HELD

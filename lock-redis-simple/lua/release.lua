@@ -1,15 +1,48 @@
+-- Releases a lock and signals one waiting backend. Returns the signalled channel, or one of the codes below.
+-- Only the first key is required. The caller's own channel is present if it waits for the lock too.
+local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+
 local retention = tonumber(table.remove(ARGV))
-local function read(key, foreign, command)
+local owner, own_channel = ARGV[1], ARGV[2]
+
+local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
+local HELD_UNSIGNALLED = 2 -- the user may not publish
+
+-- Returns false for a missing key, and '' for a key of another type.
+-- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
+local function read(key, command)
   local value = redis.pcall(command or 'get', key)
   if type(value) ~= 'table' then
     return value
   end
   if string.find(value.err, 'WRONGTYPE', 1, true) then
-    return foreign
+    return ''
   end
   return redis.call(command or 'get', key)
 end
 
+if read(lock_key) ~= owner then
+  return read(lock_key, 'getex') and OTHER_OWNER or ABSENT
+end
+
+local unused_ttl = redis.call('pttl', lock_key)
+redis.call('del', lock_key)
+local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed
+-- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
+if unused_ttl > slack and companion_key then
+  pcall(function()
+    local token = tonumber(string.match(read(companion_key) or '', '^(%d+) %x+ '))
+    if token then
+      local time = redis.call('time')
+      local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
+      redis.call('pexpire', companion_key, string.format('%.0f', math.max(0, ahead) + retention))
+    end
+  end)
+end
+
+-- Publishes the release to the first channel of the list that has a subscriber, and removes the channels up to it.
+-- own is the caller's channel if it waits too. It is the last choice and moves to the end, so that backends take turns.
+-- Returns whether a missing permission prevented the message, and the channel of the list that has received it.
 local function signal(list, own)
   if own then
     redis.pcall('lrem', list, 1, own)
@@ -20,7 +53,7 @@ local function signal(list, own)
   end
   local function publish(channel)
     local sharded = string.find(channel, '{', 1, true)
-    return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
+    return redis.pcall(sharded and 'spublish' or 'publish', channel, lock_key)
   end
   local forbidden = false
   while type(first) == 'string' do
@@ -43,23 +76,8 @@ local function signal(list, own)
   return forbidden, not forbidden and type(first) == 'string' and first
 end
 
-if read(KEYS[1], '') ~= ARGV[1] then
-  return read(KEYS[1], '', 'getex') and -1 or 0
+local forbidden, signalled = signal(waiting_key, own_channel)
+if signalled and string.find(signalled, '^polylock:') then
+  return signalled
 end
-
-local slack = math.min(retention / 6, 600000)
-local unused_ttl = redis.call('pttl', KEYS[1])
-redis.call('del', KEYS[1])
-if unused_ttl > slack and KEYS[2] then
-  pcall(function()
-    local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
-    if token then
-      local time = redis.call('time')
-      local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
-      redis.call('pexpire', KEYS[2], string.format('%.0f', math.max(0, ahead) + retention))
-    end
-  end)
-end
-
-local forbidden, signalled = signal(KEYS[3], ARGV[2])
-return signalled and string.find(signalled, '^polylock:') and signalled or forbidden and 2 or 1
+return forbidden and HELD_UNSIGNALLED or HELD

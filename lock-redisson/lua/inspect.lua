@@ -1,37 +1,36 @@
-local kind = redis.call('type', KEYS[1]).ok
-local function is_held_by(owner)
-  return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
-end
+-- Returns {type, owner, TTL in ms, companion, entries}, or nil if the lock is free.
+-- The owner is empty if the object is no lock. The entries are those of a group of readers, if the user may read them.
+local lock_key, companion_key = KEYS[1], KEYS[2]
+
+local GROUP_SUFFIX = '-0000-0000-0000-000000000000:0' -- follows the id in the field of a group of readers
+
+-- Deletes a field that does not exist. A replica refuses that, so it cannot answer from outdated data.
 local function write_nothing()
-  local done = redis.pcall('hdel', KEYS[1], 'polylock\3')
+  local done = redis.pcall('hdel', lock_key, 'polylock\3')
   if type(done) == 'table' and not string.find(done.err, 'WRONGTYPE', 1, true) then
-    redis.call('hdel', KEYS[1], 'polylock\3')
+    redis.call('hdel', lock_key, 'polylock\3')
   end
 end
-local function remaining_ttl()
-  local left = redis.call('pttl', KEYS[1])
-  return left == -1 and {kind} or left -- a lock always expires
-end
-local function text(number)
-  return string.format('%.0f', number)
-end
 
+-- Returns "token owner label" of the last grant, false for a missing key, and '' for a key of another type.
 local function companion()
-  local value = redis.pcall('get', KEYS[2])
+  local value = redis.pcall('get', companion_key)
   if type(value) ~= 'table' then
     return value
   end
-  return string.find(value.err, 'WRONGTYPE', 1, true) and '' or redis.call('get', KEYS[2])
+  return string.find(value.err, 'WRONGTYPE', 1, true) and '' or redis.call('get', companion_key)
 end
+
+local kind = redis.call('type', lock_key).ok
 
 write_nothing()
 if kind == 'none' then
   return false
 end
-local fields = kind == 'hash' and redis.call('hlen', KEYS[1]) == 1 and redis.call('hkeys', KEYS[1]) or {}
-local found = {kind, fields[1] or '', redis.call('pttl', KEYS[1]), companion() or '', ''}
-if string.sub(found[2], 9) == '-0000-0000-0000-000000000000:0' then
-  local entries = redis.pcall('hget', KEYS[1], found[2])
+local holder = kind == 'hash' and redis.call('hlen', lock_key) == 1 and redis.call('hkeys', lock_key)[1] or ''
+local found = {kind, holder, redis.call('pttl', lock_key), companion() or '', ''}
+if string.sub(holder, 9) == GROUP_SUFFIX then
+  local entries = redis.pcall('hget', lock_key, holder)
   found[5] = type(entries) == 'string' and entries or ''
 end
 

@@ -1,42 +1,48 @@
-local kind = redis.call('type', KEYS[1]).ok
-local function is_held_by(owner)
-  return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
-end
+-- Removes a reader. Returns HELD if others remain, and GROUP_ENDED if the lock is free now. The second argument is not used.
+local lock_key, companion_key = KEYS[1], KEYS[2]
+local owner, retention, publish, channel = ARGV[1], tonumber(ARGV[3]), ARGV[4], ARGV[5]
+
+local GROUP_ENDED = 2
+local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
+local HELD_UNSIGNALLED = -2 -- the user may not publish
+
+local GROUP_SUFFIX = '-0000-0000-0000-000000000000:0' -- follows the id in the field of a group of readers
+
+-- Deletes a field that does not exist. A replica refuses that, so it cannot answer from outdated data.
 local function write_nothing()
-  local done = redis.pcall('hdel', KEYS[1], 'polylock\3')
+  local done = redis.pcall('hdel', lock_key, 'polylock\3')
   if type(done) == 'table' and not string.find(done.err, 'WRONGTYPE', 1, true) then
-    redis.call('hdel', KEYS[1], 'polylock\3')
+    redis.call('hdel', lock_key, 'polylock\3')
   end
 end
-local function remaining_ttl()
-  local left = redis.call('pttl', KEYS[1])
-  return left == -1 and {kind} or left -- a lock always expires
-end
-local function text(number)
-  return string.format('%.0f', number)
-end
-local suffix = '-0000-0000-0000-000000000000:0'
+
+local kind = redis.call('type', lock_key).ok
+
+-- Reads a free lock too, so that a user who lacks the permissions for the release gets no grant.
 local group, entries = false, ''
-if (kind == 'hash' or kind == 'none') and redis.call('hlen', KEYS[1]) <= 1 then
-  local field = redis.call('hkeys', KEYS[1])[1] or ''
-  local value = redis.call('hget', KEYS[1], field)
-  if string.sub(field, 9) == suffix and string.find(value, '=', 1, true) then
+if (kind == 'hash' or kind == 'none') and redis.call('hlen', lock_key) <= 1 then
+  local field = redis.call('hkeys', lock_key)[1] or ''
+  local value = redis.call('hget', lock_key, field)
+  if string.sub(field, 9) == GROUP_SUFFIX and string.find(value, '=', 1, true) then
     group, entries = string.sub(field, 1, 8), value
   end
 end
+
+-- The first PEXPIREAT fails before HSET could create a lock that never expires. After it, a full server accepts the HSET.
 local function store(members, expiry)
-  redis.call('pexpireat', KEYS[1], expiry)
-  redis.call('hset', KEYS[1], group .. suffix, members)
-  redis.call('pexpireat', KEYS[1], expiry)
+  redis.call('pexpireat', lock_key, expiry)
+  redis.call('hset', lock_key, group .. GROUP_SUFFIX, members)
+  redis.call('pexpireat', lock_key, expiry)
 end
 
+-- Each reader has an entry OWNER=END. own is the caller's end, and last is the latest end of the others.
 local time = redis.call('time')
 local now = time[1] * 1000000 + time[2]
 local millis = math.floor(now / 1000)
 local own, others, last = false, {}, 0
 for entry, reader, digits in string.gmatch(entries, '((%x+)=(%d+))') do
   local ends = tonumber(digits)
-  if ends >= millis and reader == ARGV[1] then
+  if ends >= millis and reader == owner then
     own = ends
   elseif ends >= millis then
     others[#others + 1] = entry
@@ -45,23 +51,21 @@ for entry, reader, digits in string.gmatch(entries, '((%x+)=(%d+))') do
 end
 local function store_members(own_end)
   if own_end then
-    others[#others + 1] = ARGV[1] .. '=' .. string.format('%.0f', own_end)
+    others[#others + 1] = owner .. '=' .. string.format('%.0f', own_end)
   end
   store(table.concat(others, ' '), string.format('%.0f', math.max(last, own_end or 0)))
 end
 
-local function signal(command, channel)
-  return command == '' and 0 or redis.pcall(command, channel, '0')
-end
-
-local replicas = false
-if ARGV[#ARGV] == 'with replicas' or ARGV[#ARGV] == 'on master' then
+-- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
+-- {answer, number of replicas}, where -1 means that the server does not permit INFO.
+local check, replicas = ARGV[#ARGV], false
+if check == 'with replicas' or check == 'on master' then
   local facts = redis.pcall('info', 'replication')
   facts = type(facts) == 'string' and facts or ''
   if string.find(facts, 'slave_read_only:0', 1, true) then
     return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
   end
-  replicas = ARGV[#ARGV] == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
+  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
 end
 local function with_replicas(answer)
   return replicas and {answer, replicas} or answer
@@ -69,31 +73,37 @@ end
 
 if not own then
   write_nothing()
-  return with_replicas(kind == 'none' and 0 or -1)
+  return with_replicas(kind == 'none' and ABSENT or OTHER_OWNER)
 end
-local others_remain, retention = #others > 0, tonumber(ARGV[3])
+local others_remain = #others > 0
 if others_remain then
   store_members()
   retention = retention + last - millis
 else
-  redis.call('hdel', KEYS[1], group .. suffix)
+  redis.call('hdel', lock_key, group .. GROUP_SUFFIX)
 end
 
-local companion_ttl = redis.pcall('pttl', KEYS[2])
+-- A lease that ends much earlier than its TTL shortens its companion. An error there must not change the reply about the lock.
+local companion_ttl = redis.pcall('pttl', companion_key)
 if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 4, 900000) then
   pcall(function()
-    local token = string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
+    local token = string.match(redis.call('get', companion_key), '^(%d+) %x+ ')
     if token then
       local time = redis.call('time')
       local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention
       if keep < companion_ttl then
-        redis.call('pexpire', KEYS[2], string.format('%.0f', keep))
+        redis.call('pexpire', companion_key, string.format('%.0f', keep))
       end
     end
   end)
 end
 
-if others_remain then
-  return with_replicas(1)
+-- Publishes the release, unless the command is empty. Returns the number of receivers, or the error of Redis.
+local function signal(command, to)
+  return command == '' and 0 or redis.pcall(command, to, '0')
 end
-return with_replicas(type(signal(ARGV[4], ARGV[5])) == 'table' and -2 or 2)
+
+if others_remain then
+  return with_replicas(HELD)
+end
+return with_replicas(type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED)

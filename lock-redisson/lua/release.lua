@@ -1,43 +1,53 @@
-local function signal(command, channel)
-  return command == '' and 0 or redis.pcall(command, channel, '0')
-end
+-- Releases a lock. Returns HELD plus the number of receivers of the signal, or another of the codes below.
+local lock_key, companion_key = KEYS[1], KEYS[2]
+local owner, publish, channel, retention = ARGV[1], ARGV[2], ARGV[3], tonumber(ARGV[4])
 
-local freed = redis.pcall('hdel', KEYS[1], ARGV[1])
+local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
+local HELD_UNSIGNALLED = -2 -- the user may not publish
+
+local freed = redis.pcall('hdel', lock_key, owner) -- Redis deletes a hash with its last field
 if type(freed) == 'table' and not string.find(freed.err, 'WRONGTYPE', 1, true) then
   return freed
 end
 
-local replicas = false
-if ARGV[#ARGV] == 'with replicas' or ARGV[#ARGV] == 'on master' then
+-- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
+-- {answer, number of replicas}, where -1 means that the server does not permit INFO.
+local check, replicas = ARGV[#ARGV], false
+if check == 'with replicas' or check == 'on master' then
   local facts = redis.pcall('info', 'replication')
   facts = type(facts) == 'string' and facts or ''
   if string.find(facts, 'slave_read_only:0', 1, true) then
     return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
   end
-  replicas = ARGV[#ARGV] == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
+  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
 end
 local function with_replicas(answer)
   return replicas and {answer, replicas} or answer
 end
 
 if freed ~= 1 then
-  return with_replicas(freed == 0 and -redis.call('exists', KEYS[1]) or -1)
+  return with_replicas(freed == 0 and redis.call('exists', lock_key) == 0 and ABSENT or OTHER_OWNER)
 end
-local retention = tonumber(ARGV[4])
 
-local companion_ttl = redis.pcall('pttl', KEYS[2])
+-- A lease that ends much earlier than its TTL shortens its companion. An error there must not change the reply about the lock.
+local companion_ttl = redis.pcall('pttl', companion_key)
 if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 4, 900000) then
   pcall(function()
-    local token = string.match(redis.call('get', KEYS[2]), '^(%d+) %x+ ')
+    local token = string.match(redis.call('get', companion_key), '^(%d+) %x+ ')
     if token then
       local time = redis.call('time')
       local keep = math.max(0, math.ceil((token - time[1] * 1000000 - time[2]) / 1000)) + retention
       if keep < companion_ttl then
-        redis.call('pexpire', KEYS[2], string.format('%.0f', keep))
+        redis.call('pexpire', companion_key, string.format('%.0f', keep))
       end
     end
   end)
 end
 
-local receivers = signal(ARGV[2], ARGV[3])
-return with_replicas(type(receivers) == 'table' and -2 or 1 + receivers)
+-- Publishes the release, unless the command is empty. Returns the number of receivers, or the error of Redis.
+local function signal(command, to)
+  return command == '' and 0 or redis.pcall(command, to, '0')
+end
+
+local receivers = signal(publish, channel)
+return with_replicas(type(receivers) == 'table' and HELD_UNSIGNALLED or HELD + receivers)

@@ -1,59 +1,67 @@
-for i = 1, #KEYS / 2 do
-  local lock = KEYS[2 * i - 1]
-  if redis.pcall('hexists', lock, ARGV[i]) ~= 1 or redis.call('hexists', lock, 'mode') == 1 then
-    local KEYS = {lock}
+-- Renews one or more locks, all or none. Returns HELD, or the state of the first lock that is not held.
+-- KEYS: the lock and the companion of each lease. ARGV: the owner of each lease, the TTL and the retention in ms.
+local leases = #KEYS / 2
+local ttl, retention = ARGV[leases + 1], ARGV[leases + 2]
 
-local kind = redis.call('type', KEYS[1]).ok
-local function is_held_by(owner)
-  return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
-end
-local function write_nothing()
-  local done = redis.pcall('hdel', KEYS[1], 'polylock\3')
-  if type(done) == 'table' and not string.find(done.err, 'WRONGTYPE', 1, true) then
-    redis.call('hdel', KEYS[1], 'polylock\3')
-  end
-end
-local function remaining_ttl()
-  local left = redis.call('pttl', KEYS[1])
-  return left == -1 and {kind} or left -- a lock always expires
-end
-local function text(number)
-  return string.format('%.0f', number)
-end
+local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
+local TAKEN_BY_READ_WRITE_LOCK = -3 -- an RReadWriteLock has added its field 'mode'
 
-    local is_own = is_held_by(ARGV[i])
+for i = 1, leases do
+  local lock_key, owner = KEYS[2 * i - 1], ARGV[i]
+  if redis.pcall('hexists', lock_key, owner) ~= 1 or redis.call('hexists', lock_key, 'mode') == 1 then
+    local kind = redis.call('type', lock_key).ok
+
+    local function is_held_by(field)
+      return kind == 'hash' and redis.call('hexists', lock_key, field) == 1
+    end
+
+    -- Deletes a field that does not exist. A replica refuses that, so it cannot answer from outdated data.
+    local function write_nothing()
+      local done = redis.pcall('hdel', lock_key, 'polylock\3')
+      if type(done) == 'table' and not string.find(done.err, 'WRONGTYPE', 1, true) then
+        redis.call('hdel', lock_key, 'polylock\3')
+      end
+    end
+
+    local is_own = is_held_by(owner)
     write_nothing()
-    return is_own and -3 or kind == 'none' and 0 or -1
+    return is_own and TAKEN_BY_READ_WRITE_LOCK or kind == 'none' and ABSENT or OTHER_OWNER
   end
 end
 
-local replicas = false
-if ARGV[#ARGV] == 'with replicas' or ARGV[#ARGV] == 'on master' then
+-- An optional last argument makes the script refuse a writable replica. It can also turn the reply into
+-- {answer, number of replicas}, where -1 means that the server does not permit INFO.
+local check, replicas = ARGV[#ARGV], false
+if check == 'with replicas' or check == 'on master' then
   local facts = redis.pcall('info', 'replication')
   facts = type(facts) == 'string' and facts or ''
   if string.find(facts, 'slave_read_only:0', 1, true) then
     return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
   end
-  replicas = ARGV[#ARGV] == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
+  replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
 end
 local function with_replicas(answer)
   return replicas and {answer, replicas} or answer
 end
 
-local ttl_text, retention = ARGV[#KEYS / 2 + 1], ARGV[#KEYS / 2 + 2]
-local ttl, keep, extended = tonumber(ttl_text), ttl_text + retention, false
+-- Each companion must outlast its lease by the retention. It gets a little more, which saves most renewals this write.
+local keep, extended = ttl + retention, false
 for i = 2, #KEYS, 2 do
-  local companion_ttl = redis.call('pttl', KEYS[i])
+  local companion_key = KEYS[i]
+  local companion_ttl = redis.call('pttl', companion_key)
   if companion_ttl >= 0 and companion_ttl < keep then
     extended = extended or string.format('%.0f', keep + math.min(retention / 6, 600000))
-    redis.call('pexpire', KEYS[i], extended)
+    redis.call('pexpire', companion_key, extended)
   end
 end
 
+-- Never shortens an expiry. Always writes if replicas are counted, because they acknowledge only what was written.
+local ttl_number = tonumber(ttl)
 for i = 1, #KEYS, 2 do
-  local left = redis.call('pttl', KEYS[i])
-  if left < ttl or replicas then -- a replica acknowledges only what was written
-    redis.call('pexpire', KEYS[i], left > ttl and string.format('%.0f', left) or ttl_text)
+  local lock_key = KEYS[i]
+  local left = redis.call('pttl', lock_key)
+  if left < ttl_number or replicas then
+    redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
   end
 end
-return with_replicas(1)
+return with_replicas(HELD)

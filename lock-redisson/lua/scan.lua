@@ -1,10 +1,14 @@
-local cursor, found, steps = ARGV[1], {}, 0
+-- Reads one page of a scan, and returns {next cursor, {entry, ...}}.
+-- Ends after some 4,000 keys even if it has found fewer than wanted, because the server runs nothing else meanwhile.
+local cursor, pattern, wanted = ARGV[1], ARGV[2], ARGV[3]
+
+local found, steps = {}, 0
 repeat
-  local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
+  local page = redis.call('scan', cursor, 'match', pattern, 'count', wanted)
   cursor = page[1]
   for _, key in ipairs(page[2]) do
     found[#found + 1] = key
   end
   steps = steps + 1
-until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
+until cursor == '0' or #found >= tonumber(wanted) or steps * wanted >= 4000
 return {cursor, found}

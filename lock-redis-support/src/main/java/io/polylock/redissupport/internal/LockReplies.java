@@ -22,12 +22,12 @@ public final class LockReplies {
     public static final long FOREIGN_COMPANION = -10;
 
     /** Another program holds the lock: the reply is this number minus the remaining TTL. */
-    private static final long FOREIGN_HOLDER = -1000;
+    static final long FOREIGN_HOLDER = -1000;
 
-    private static final long TOKENS_USED_UP = -11;
+    static final long TOKENS_USED_UP = -11;
 
     /** In place of the remaining TTL: the lock never expires, or readers hold it, or it is free at a hand-over. */
-    private static final long NO_TIME = -1;
+    static final long NO_TIME = -1;
 
     private static final Map<Object, Ownership> OWNERSHIPS =
             Map.of(1L, Ownership.HELD, 0L, Ownership.ABSENT, -1L, Ownership.OTHER_OWNER);

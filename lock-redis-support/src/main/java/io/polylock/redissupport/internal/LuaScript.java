@@ -34,6 +34,11 @@ public record LuaScript(String text, String digest) {
         }
     }
 
+    /** Returns a complete block: its first line, such as {@code if x then}, the indented parts, and {@code end}. */
+    public static String block(String opening, String... parts) {
+        return opening + "\n" + String.join("\n", parts).indent(2).replace("\n  \n", "\n\n") + "end\n";
+    }
+
     /**
      * The command in a line of a script. Servers report errors by the line.
      *

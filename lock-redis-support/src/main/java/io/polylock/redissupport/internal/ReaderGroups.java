@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * {@code readers}, or {@code readers, held back until TIME}; the next exclusive grant thus removes that mark. Times are milliseconds
  * since 1970 by the server's clock. An entry includes its last millisecond, as the expiry of a key does.
  *
- * <p>KEYS: 1 lock, 2 companion. ARGV: 1 owner token, 2 TTL in ms.
+ * <p>The blocks need the variables {@code lock_key}, {@code companion_key}, {@code owner} and {@code ttl}.
  */
 public final class ReaderGroups {
 
@@ -23,13 +23,14 @@ public final class ReaderGroups {
      */
     public static final String MEMBERS =
             """
+            -- Each reader has an entry OWNER=END. own is the caller's end, and last is the latest end of the others.
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
             local millis = math.floor(now / 1000)
             local own, others, last = false, {}, 0
             for entry, reader, digits in string.gmatch(entries, '((%x+)=(%d+))') do
               local ends = tonumber(digits)
-              if ends >= millis and reader == ARGV[1] then
+              if ends >= millis and reader == owner then
                 own = ends
               elseif ends >= millis then
                 others[#others + 1] = entry
@@ -38,7 +39,7 @@ public final class ReaderGroups {
             end
             local function store_members(own_end)
               if own_end then
-                others[#others + 1] = ARGV[1] .. '=' .. string.format('%.0f', own_end)
+                others[#others + 1] = owner .. '=' .. string.format('%.0f', own_end)
               end
               store(table.concat(others, ' '), string.format('%.0f', math.max(last, own_end or 0)))
             end
@@ -50,10 +51,11 @@ public final class ReaderGroups {
      */
     public static final String REQUIRE_ADMISSION =
             """
+            -- A new reader is refused while a writer holds readers back, or while the group is full.
             local grant = companion()
             local digits, id = string.match(grant or '', '^(%d+) (%x+) ')
             if grant and not digits then
-              return -10
+              return FOREIGN_COMPANION
             end
             if not own then
               local mark = tonumber(string.match(grant or '', '^%d+ %x+ readers, held back until (%d+)$') or 0)
@@ -68,25 +70,26 @@ public final class ReaderGroups {
                     .replace("RETRY_WHEN_FULL", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
 
     /**
-     * Makes the caller a member, and sets {@code token} and {@code starts}. A group whose companion key is lost gets a new token. That
-     * key is written first, so that a full server refuses the grant. Needs {@link #REQUIRE_ADMISSION}, {@code retention}, and {@code
+     * Makes the caller a member, and sets {@code token} and {@code starts}. A group whose companion key is lost gets a new token.
+     * Needs {@link #REQUIRE_ADMISSION}, {@code retention}, and {@code
      * group}: the id of the group, or a false value if the lock is free.
      */
     public static final String GRANT =
             """
+            -- All readers of a group share one fencing token. The companion is written first, so that a full server refuses the grant.
             local starts = not own and #others == 0
             local token = tonumber(digits or 0)
-            group = group or string.sub(ARGV[1], 1, 8)
+            group = group or string.sub(owner, 1, 8)
             if starts or id ~= group then
               token = math.max(token + 1, now)
               grant = string.format('%.0f', token) .. ' ' .. group .. ' readers'
             end
-            if token >= 9007199254740992 then
-              return -11
+            if token >= 2 ^ 53 then
+              return TOKENS_USED_UP
             end
-            own = math.max(own or 0, millis + ARGV[2])
+            own = math.max(own or 0, millis + ttl)
             local companion_ttl = math.max(last, own, math.ceil(token / 1000)) - millis + retention
-            redis.call('set', KEYS[2], grant, 'px', string.format('%.0f', companion_ttl))
+            redis.call('set', companion_key, grant, 'px', string.format('%.0f', companion_ttl))
             store_members(own)
             """;
 
@@ -96,21 +99,23 @@ public final class ReaderGroups {
      */
     public static final String OWN_ENTRY =
             """
-            local left = redis.call('pttl', KEYS[1])
+            -- Finds the caller's entry OWNER=END without parsing the others. own is its end, or false if that has passed.
+            local left = redis.call('pttl', lock_key)
             local time = redis.call('time')
             local millis = time[1] * 1000 + math.floor(time[2] / 1000)
-            local _, before_end = string.find(entries, ARGV[1] .. '=', 1, true)
+            local _, before_end = string.find(entries, owner .. '=', 1, true)
             local digits = before_end and string.match(entries, '^%d+', before_end + 1)
             local own = digits and tonumber(digits) >= millis and tonumber(digits)
             """;
 
     /**
-     * Restarts the TTL of the caller, which is a member. It always writes, so that replicas have something to acknowledge. Needs
+     * Restarts the TTL of the caller, which is a member. Needs
      * {@link #OWN_ENTRY}, and the function {@code replace(entries, expiry)}, whose expiry is false if the lock lasts long enough.
      */
     public static final String RENEW =
             """
-            own = math.max(own, millis + ARGV[2])
+            -- Always writes, so that replicas have something to acknowledge.
+            own = math.max(own, millis + ttl)
             local own_end = string.format('%.0f', own)
             replace(string.sub(entries, 1, before_end) .. own_end .. string.sub(entries, before_end + #digits + 1),
               own - millis > left and own_end)
@@ -119,11 +124,12 @@ public final class ReaderGroups {
     /** Writes the mark while a group holds the lock. Needs the function {@code companion()}. */
     public static final String HOLD_BACK =
             """
+            -- The mark is part of the companion, so the next exclusive grant removes it.
             local grant, mark = string.match(companion() or '', '^(%d+ %x+ readers)%D*(%d*)$')
             if grant then
               local time = redis.call('time')
-              local ends = math.max(tonumber(mark) or 0, time[1] * 1000 + math.floor(time[2] / 1000) + ARGV[2])
-              redis.call('set', KEYS[2], grant .. ', held back until ' .. string.format('%.0f', ends), 'keepttl')
+              local ends = math.max(tonumber(mark) or 0, time[1] * 1000 + math.floor(time[2] / 1000) + ttl)
+              redis.call('set', companion_key, grant .. ', held back until ' .. string.format('%.0f', ends), 'keepttl')
             end
             """;
 

@@ -14,25 +14,24 @@ public record ScanPage(List<?> found, Optional<String> next) {
     /** The cursor at the start of a SCAN, and after its end. */
     public static final String START = "0";
 
-    /**
-     * Lists keys. Does not read them, because keys of a slot that is being moved may be elsewhere. Ends after some 4,000 keys even if it
-     * found fewer than wanted, because the server runs nothing else meanwhile.
-     *
-     * <p>ARGV: 1 cursor, 2 pattern, 3 number of keys wanted. Returns {next cursor, {key, ...}}.
-     */
+    /** Lists keys. Does not read them, because keys of a slot that is being moved may be elsewhere. */
     public static final String SCAN_KEYS = script("found[#found + 1] = key");
 
     /** The same scan with other Lua statements for each {@code key}. They add its entry to {@code found}. */
     public static String script(String forEachKey) {
         return """
-            local cursor, found, steps = ARGV[1], {}, 0
+            -- Reads one page of a scan, and returns {next cursor, {entry, ...}}.
+            -- Ends after some 4,000 keys even if it has found fewer than wanted, because the server runs nothing else meanwhile.
+            local cursor, pattern, wanted = ARGV[1], ARGV[2], ARGV[3]
+
+            local found, steps = {}, 0
             repeat
-              local page = redis.call('scan', cursor, 'match', ARGV[2], 'count', ARGV[3])
+              local page = redis.call('scan', cursor, 'match', pattern, 'count', wanted)
               cursor = page[1]
               for _, key in ipairs(page[2]) do
             %s  end
               steps = steps + 1
-            until cursor == '0' or #found >= tonumber(ARGV[3]) or steps * ARGV[3] >= 4000
+            until cursor == '0' or #found >= tonumber(wanted) or steps * wanted >= 4000
             return {cursor, found}
             """
                 .formatted(forEachKey.indent(4));

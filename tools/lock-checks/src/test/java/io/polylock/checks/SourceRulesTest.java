@@ -37,6 +37,7 @@ class SourceRulesTest {
     /** Both Redis modules have a class for each of these jobs. The modules must not depend on each other. */
     private static final Set<String> SAME_JOB_IN_BOTH_REDIS_MODULES = Set.of(
             "LockScripts",
+            "LuaBlocks",
             "ReadScripts",
             "ReplicaAcknowledgement",
             "ReplyParser",

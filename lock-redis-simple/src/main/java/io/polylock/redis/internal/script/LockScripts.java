@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
+import static io.polylock.redissupport.internal.LuaScript.block;
+
+import io.polylock.redissupport.internal.LuaReplies;
+
 /**
- * The Lua text of the lock scripts. Each script is one request, and checks everything before its first write, so that an error leaves
+ * The lock scripts. The directory {@code lua} of this module shows each of them whole. Durations are in milliseconds.
+ *
+ * <p>Each script is one request, and checks everything before its first write, so that an error leaves
  * nothing half done. Replies contain large numbers as text, because Redis truncates the doubles of Lua. A script defines few
  * functions, and some only where it needs them, because Redis creates them again in each run. A computed TTL is passed as text,
  * because Redis 7.2.4 writes a round number with an exponent and then refuses it.
@@ -19,415 +25,228 @@ package io.polylock.redis.internal.script;
  */
 public final class LockScripts {
 
-    /**
-     * A function that reads a key. It returns its second argument for a key of another type, and raises any other error again.
-     *
-     * <p>Before a script replies without a write, it reads the lock by GETEX. Redis treats GETEX as a write, so a replica rejects
-     * the script instead of replying from outdated data. It comes last, because Redis checks its memory limit only before the
-     * first write of a script.
-     */
-    static final String READ =
-            """
-            local function read(key, foreign, command)
-              local value = redis.pcall(command or 'get', key)
-              if type(value) ~= 'table' then
-                return value
-              end
-              if string.find(value.err, 'WRONGTYPE', 1, true) then
-                return foreign
-              end
-              return redis.call(command or 'get', key)
-            end
-            """;
-
-    /** The Lua pattern for the value of a lock that readers hold. It captures the id of their group. */
-    static final String GROUP_ID = "'^(%x+) shared %x+=%d'";
-
-    /** The reply for an exclusive holder with the TTL {@code left}. It is foreign unless the companion key names it. */
-    static final String HOLDER_REPLY =
-            "(string.match(read(KEYS[2], '') or '', '^%d+ (%x+) ') == string.sub(held, 1, 8) and left or -1000 - left)";
-
-    /** Computes the fencing token of a grant, without a write. Needs {@code held}, the value of the lock key. */
-    static final String NEXT_TOKEN =
-            """
-            local time = redis.call('time')
-            local now = time[1] * 1000000 + time[2]
-            local token, left = now, ARGV[2]
-            local companion = read(KEYS[2], '')
-            if companion then
-              token = tonumber(string.match(companion, '^(%d+) %x+ '))
-              if not token then
-                return -10
-              end
-              if held ~= ARGV[1] then
-                token = math.max(token + 1, now)
-              end
-            end
-            if held == ARGV[1] then
-              left = string.format('%.0f', math.max(left, redis.call('pttl', KEYS[1])))
-            end
-            if token >= 9007199254740992 then
-              return -11
-            end
-            """;
-
-    /** Takes the retention in ms from the end of ARGV. It follows the arguments that the comment of a script lists. */
-    static final String RETENTION = "local retention = tonumber(table.remove(ARGV))";
-
-    /** The slack in ms: a sixth of the retention, and at most ten minutes. */
-    static final String SLACK = "local slack = math.min(retention / 6, 600000)\n";
-
-    /** Writes the companion key. Needs the token as text in {@code token_text}. */
-    static final String WRITE_COMPANION =
-            """
-            local companion_ttl = math.max(left, math.ceil((token - now) / 1000)) + retention
-            redis.call('set', KEYS[2], token_text .. ' ' .. string.sub(ARGV[1], 1, 8) .. ' ' .. ARGV[3], 'px', string.format('%.0f', companion_ttl))
-            """;
-
-    /** Writes the grant. The companion key comes first, so that a refusal of the second write only leaves a gap in the tokens. */
-    static final String GRANT = "local token_text = string.format('%.0f', token)\n"
-            + WRITE_COMPANION
-            + "redis.call('set', KEYS[1], ARGV[1], 'px', left)\n";
-
-    /** Adds a channel to the waiting list by RPUSH or LPUSH, unless it is there. Returns false, or the error of Redis. */
-    static final String ADD_TO_WAITING_LIST =
-            """
-            local function add_waiter(channel, push)
-              local waiting = redis.pcall('lrange', KEYS[3], 0, -1)
-              if waiting.err then
-                return waiting
-              end
-              local is_listed = false
-              for _, each in ipairs(waiting) do
-                is_listed = is_listed or each == channel
-              end
-              if not is_listed then
-                local pushed = redis.pcall(push, KEYS[3], channel)
-                if type(pushed) ~= 'number' then
-                  return pushed
-                end
-              end
-              redis.pcall('pexpire', KEYS[3], string.format('%.0f', math.max(10000, redis.call('pttl', KEYS[1]))))
-              return false
-            end
-            """;
-
-    /**
-     * Publishes the release to the first channel of the waiting list that has a subscriber, and removes the channels up to it. A
-     * channel with a brace is sharded. Returns whether a missing permission prevented the message, and the channel
-     * of the list that has received it, if any.
-     *
-     * <p>{@code own} is the channel of the releasing backend if it waits for the lock too. It gets the message only if no other
-     * backend does, and moves to the end of the list, so that backends take turns.
-     */
-    static final String SIGNAL =
-            """
-            local function signal(list, own)
-              if own then
-                redis.pcall('lrem', list, 1, own)
-              end
-              local first = redis.pcall('lpop', list)
-              if type(first) == 'table' or not (first or own) then
-                return false
-              end
-              local function publish(channel)
-                local sharded = string.find(channel, '{', 1, true)
-                return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
-              end
-              local forbidden = false
-              while type(first) == 'string' do
-                local receivers = publish(first)
-                forbidden = type(receivers) == 'table'
-                if receivers ~= 0 then
-                  break
-                end
-                first = redis.pcall('lpop', list)
-              end
-              if own then
-                if type(first) ~= 'string' then
-                  publish(own)
-                end
-                redis.pcall('rpush', list, own)
-              elseif type(first) ~= 'string' then
-                return forbidden
-              end
-              redis.pcall('pexpire', list, 10000)
-              return forbidden, not forbidden and type(first) == 'string' and first
-            end
-            """;
-
-    /**
-     * Publishes to all channels of the waiting list, and leaves the list as it is. A user who may not read the list signals the first
-     * channel. Needs {@link #SIGNAL}, and returns the same.
-     */
-    static final String SIGNAL_ALL =
-            """
-            local function signal_all(list)
-              local waiting = redis.pcall('lrange', list, 0, -1)
-              if waiting.err then
-                return signal(list)
-              end
-              local forbidden = false
-              for _, channel in ipairs(waiting) do
-                local sharded = string.find(channel, '{', 1, true)
-                forbidden = type(redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])) == 'table' or forbidden
-              end
-              return forbidden
-            end
-            """;
-
-    /*
-     * Acquires a lock.
-     * KEYS: 1 lock, 2 companion; if this backend waits for the lock, also 3 waiting list.
-     * ARGV: 1 owner token, 2 TTL in ms, 3 label; if this backend waits, also 4 its channel, 5 command that adds it to the list.
-     * Returns the fencing token as text, or the remaining TTL of the holder in ms as a number; -1 for a group of readers, and
-     * -1000 minus that TTL for a holder of another program.
-     */
     public static final Script ACQUIRE = Script.of(
-                    RETENTION,
-                    READ,
-                    ADD_TO_WAITING_LIST,
                     """
-            local held = read(KEYS[1], '')
-            if held and held ~= ARGV[1] then
-              read(KEYS[1], '', 'getex')
-              local left = redis.call('pttl', KEYS[1])
-              if ARGV[4] then
-                add_waiter(ARGV[4], ARGV[5])
-              end
-              return string.find(held, GROUP_ID) and -1 or HOLDER_REPLY
+            -- Acquires a lock. Returns the fencing token as text, or else a number: the holder's remaining TTL in ms,
+            -- NO_TIME for a group of readers, or FOREIGN_HOLDER minus the TTL for a holder of another program.
+            -- The waiting list, the channel and the command that adds it are present only if the caller waits.
+            local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+            """,
+                    LuaBlocks.RETENTION,
+                    "local owner, ttl, label, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]\n",
+                    LuaReplies.CONTENTION,
+                    LuaReplies.REFUSALS,
+                    LuaBlocks.READ,
+                    "local held = read(lock_key)",
+                    block(
+                            "if held and held ~= owner then",
+                            LuaBlocks.GROUP_ID,
+                            LuaBlocks.ADD_WAITER,
+                            """
+            read(lock_key, 'getex')
+            local left = redis.call('pttl', lock_key)
+            if channel then
+              add_waiter(channel, push)
             end
-            """
-                            .replace("GROUP_ID", GROUP_ID)
-                            .replace("HOLDER_REPLY", HOLDER_REPLY),
-                    NEXT_TOKEN,
-                    GRANT,
-                    "return token_text")
-            .withLeaseReply(byte[].class::isInstance);
-
-    /*
-     * Replaces the owner of a held lock.
-     * KEYS: 1 lock, 2 companion.
-     * ARGV: 1 to 3 as in ACQUIRE, 4 owner token of the current holder.
-     * Returns the same as ACQUIRE, but the remaining TTL also for a group, and -1 if the lock is free.
-     */
-    public static final Script HAND_OVER = Script.of(
-                    RETENTION,
-                    READ,
-                    """
-            local held = read(KEYS[1], '')
-            if not held then
-              read(KEYS[1], '', 'getex')
-              return -1
-            end
-            if held ~= ARGV[1] and held ~= ARGV[4] then
-              read(KEYS[1], '', 'getex')
-              return redis.call('pttl', KEYS[1])
+            if string.find(held, GROUP_ID) then
+              return NO_TIME
             end
             """,
-                    NEXT_TOKEN,
-                    GRANT,
-                    "return token_text")
+                            LuaBlocks.HOLDER_REPLY,
+                            "return reply"),
+                    LuaBlocks.NEXT_TOKEN,
+                    LuaBlocks.GRANT,
+                    "return token_text\n")
             .withLeaseReply(byte[].class::isInstance);
 
-    /** Lets the companion keys outlast leases that are renewed for {@code ttl} ms, the last argument. */
-    static final String EXTEND_COMPANIONS =
-            """
-            local ttl = tonumber(ARGV[#ARGV])
-            local extended = false
-            for i = 2, #KEYS, 2 do
-              local companion_left = redis.call('pttl', KEYS[i])
-              if companion_left >= 0 and companion_left < ttl + retention then
-                extended = extended or string.format('%.0f', ttl + retention + slack)
-                redis.call('pexpire', KEYS[i], extended)
-              end
+    public static final Script HAND_OVER = Script.of(
+                    """
+            -- Passes a lock from the giver to a new owner.
+            -- Returns the fencing token as text, the remaining TTL in ms of another holder, or NO_TIME if the lock is free.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, label, giver = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+            """,
+                    LuaBlocks.RETENTION,
+                    LuaReplies.CONTENTION,
+                    LuaReplies.REFUSALS,
+                    LuaBlocks.READ,
+                    """
+            local held = read(lock_key)
+            if not held then
+              read(lock_key, 'getex')
+              return NO_TIME
             end
-            """;
+            if held ~= owner and held ~= giver then
+              read(lock_key, 'getex')
+              return redis.call('pttl', lock_key)
+            end
+            """,
+                    LuaBlocks.NEXT_TOKEN,
+                    LuaBlocks.GRANT,
+                    "return token_text\n")
+            .withLeaseReply(byte[].class::isInstance);
 
-    /*
-     * Renews one or more locks: all or none. Never shortens the expiry of a key. It writes also if a lock lasts long enough, because
-     * that expiry may not have reached a replica, and WAIT waits only for the writes of its own connection.
-     * KEYS: lock and companion of each lease.
-     * ARGV: the owner token of each lease, then the TTL in ms.
-     * Returns 1 held and renewed; for the first lock that is not held, 0 absent, -1 another owner.
-     */
     public static final Script RENEW = Script.of(
-                    RETENTION,
-                    READ,
-                    SLACK,
+                    """
+            -- Renews one or more locks, all or none. Returns HELD, or the state of the first lock that is not held.
+            -- KEYS: the lock and the companion of each lease. ARGV: the owner of each lease, the TTL and the retention in ms.
+            """,
+                    LuaBlocks.RETENTION,
+                    "local ttl = ARGV[#ARGV]",
+                    LuaReplies.OWNERSHIP,
+                    LuaBlocks.SLACK,
+                    LuaBlocks.READ,
                     """
             for i = 1, #KEYS / 2 do
-              local held = read(KEYS[2 * i - 1], '', 'getex')
-              if held ~= ARGV[i] then
-                return held and -1 or 0
+              local lock_key, owner = KEYS[2 * i - 1], ARGV[i]
+              local held = read(lock_key, 'getex')
+              if held ~= owner then
+                return held and OTHER_OWNER or ABSENT
               end
             end
             """,
-                    EXTEND_COMPANIONS,
+                    LuaBlocks.EXTEND_COMPANIONS,
                     """
+            -- Never shortens an expiry. Writes even if the lock lasts long enough, because that expiry may not have reached a replica,
+            -- and WAIT covers only the writes of its own connection.
             for i = 1, #KEYS, 2 do
-              local left = redis.call('pttl', KEYS[i])
-              redis.call('pexpire', KEYS[i], left > ttl and string.format('%.0f', left) or ARGV[#ARGV])
+              local lock_key = KEYS[i]
+              local left = redis.call('pttl', lock_key)
+              redis.call('pexpire', lock_key, left > ttl_number and string.format('%.0f', left) or ttl)
             end
-            return 1
+            return HELD
             """)
             .withLeaseReply(reply -> reply.equals(1L));
 
-    /**
-     * Gives the companion key the expiry of a lease that ends now, if {@code unused_ttl} is more than the slack. An error at the
-     * companion key does not change the reply about the lock.
-     */
-    static final String SHORTEN_COMPANION =
-            """
-            if unused_ttl > slack and KEYS[2] then
-              pcall(function()
-                local token = tonumber(string.match(read(KEYS[2], '') or '', '^(%d+) %x+ '))
-                if token then
-                  local time = redis.call('time')
-                  local ahead = math.ceil((token - time[1] * 1000000 - time[2]) / 1000)
-                  redis.call('pexpire', KEYS[2], string.format('%.0f', math.max(0, ahead) + retention))
-                end
-              end)
-            end
-            """;
-
-    /** Deletes the lock, and shortens the companion key. */
-    static final String DELETE = SLACK
-            + """
-            local unused_ttl = redis.call('pttl', KEYS[1])
-            redis.call('del', KEYS[1])
-            """
-            + SHORTEN_COMPANION;
-
-    /*
-     * Releases a lock and signals a waiting backend. Keeps the companion key.
-     * KEYS: 1 lock, 2 companion, 3 waiting list. Only the first is required.
-     * ARGV: 1 owner token; if this backend waits for the lock, also 2 its channel.
-     * Returns 1 held and released, 2 the same but without permission to signal, 0 absent, -1 another owner; instead of 1 the
-     * channel of the list that was signalled.
-     */
     public static final Script RELEASE = Script.of(
-            RETENTION,
-            READ,
-            SIGNAL,
             """
-            if read(KEYS[1], '') ~= ARGV[1] then
-              return read(KEYS[1], '', 'getex') and -1 or 0
+            -- Releases a lock and signals one waiting backend. Returns the signalled channel, or one of the codes below.
+            -- Only the first key is required. The caller's own channel is present if it waits for the lock too.
+            local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+            """,
+            LuaBlocks.RETENTION,
+            "local owner, own_channel = ARGV[1], ARGV[2]\n",
+            LuaBlocks.RELEASE_REPLIES,
+            LuaBlocks.READ,
+            """
+            if read(lock_key) ~= owner then
+              return read(lock_key, 'getex') and OTHER_OWNER or ABSENT
             end
             """,
-            DELETE,
+            LuaBlocks.DELETE,
+            LuaBlocks.SIGNAL,
             """
-            local forbidden, signalled = signal(KEYS[3], ARGV[2])
-            return signalled and string.find(signalled, '^polylock:') and signalled or forbidden and 2 or 1
+            local forbidden, signalled = signal(waiting_key, own_channel)
+            if signalled and string.find(signalled, '^polylock:') then
+              return signalled
+            end
+            return forbidden and HELD_UNSIGNALLED or HELD
             """);
 
-    /*
-     * Adds this backend to the waiting list.
-     * KEYS: 1 lock, 2 companion, 3 waiting list.
-     * ARGV: 1 channel of this backend.
-     * Returns 0 added, 1 added and the lock is free, -13 foreign value at the key of the list.
-     */
     public static final Script ADD_WAITER = Script.of(
-            READ,
-            ADD_TO_WAITING_LIST,
             """
-            local failure = add_waiter(ARGV[1], 'rpush')
+            -- Adds a backend to the waiting list, and says whether the lock is free. Does not use the second key, the companion.
+            local lock_key, waiting_key = KEYS[1], KEYS[3]
+            local own_channel = ARGV[1]
+            local TAKEN, FREE, FOREIGN_WAITING_LIST = 0, 1, -13
+            """,
+            LuaBlocks.READ,
+            LuaBlocks.ADD_WAITER,
+            """
+            local failure = add_waiter(own_channel, 'rpush')
             if failure then
-              return string.find(failure.err, 'WRONGTYPE', 1, true) and -13 or failure
+              return string.find(failure.err, 'WRONGTYPE', 1, true) and FOREIGN_WAITING_LIST or failure
             end
-            return read(KEYS[1], '') and 0 or 1
+            return read(lock_key) and TAKEN or FREE
             """);
 
-    /*
-     * Signals the next waiting backend if the lock is free, because the backend that was signalled does not need the lock any more
-     * or does not respond.
-     * KEYS: 1 lock, 2 waiting list.
-     * Returns 1 if a backend was signalled, otherwise 0.
-     */
     public static final Script PASS_ON = Script.of(
-            READ,
-            SIGNAL,
             """
-            if read(KEYS[1], '') then
-              return 0
+            -- Signals the next waiting backend if the lock is free, because the last one no longer needs it or does not respond.
+            local lock_key, waiting_key = KEYS[1], KEYS[2]
+            local NOT_SIGNALLED, SIGNALLED = 0, 1
+            """,
+            LuaBlocks.READ,
+            LuaBlocks.SIGNAL,
+            """
+            if read(lock_key) then
+              return NOT_SIGNALLED
             end
-            local _, signalled = signal(KEYS[2])
-            return signalled and 1 or 0
+            local _, signalled = signal(waiting_key)
+            return signalled and SIGNALLED or NOT_SIGNALLED
             """);
 
-    /*
-     * Publishes an empty message, unless the server is a replica.
-     * KEYS: 1 any key; it is not changed.
-     * ARGV: 1 channel of this backend.
-     * Returns the number of subscribers.
-     */
     public static final Script PROBE_CHANNEL = Script.of(
-            READ,
             """
-            read(KEYS[1], '', 'getex')
-            return redis.call('publish', ARGV[1], '')
+            -- Publishes an empty message, unless the server is a replica. Returns the number of subscribers.
+            local any_key, channel = KEYS[1], ARGV[1]
+            """,
+            LuaBlocks.READ,
+            """
+            read(any_key, 'getex')
+            return redis.call('publish', channel, '')
             """);
 
-    /** Reads the holder of a lock, or returns from the script if the lock is free. */
     private static final String READ_HOLDER =
             """
-            read(KEYS[1], '', 'getex')
-            local held = redis.call('type', KEYS[1]).ok
-            if held == 'none' then
+            read(lock_key, 'getex')
+            local kind = redis.call('type', lock_key).ok
+            if kind == 'none' then
               return false
             end
-            local found = {held, held == 'string' and redis.call('get', KEYS[1]), redis.call('pttl', KEYS[1]), read(KEYS[2], '')}
+            local held = kind == 'string' and redis.call('get', lock_key)
+            local found = {kind, held, redis.call('pttl', lock_key), read(companion_key)}
             """;
 
-    /*
-     * Reads the holder of a lock.
-     * KEYS: 1 lock, 2 companion.
-     * Returns {type, value, remaining TTL in ms, companion}, or null if the lock is free.
-     */
-    public static final Script INSPECT = Script.of(READ, READ_HOLDER, "return found");
+    public static final Script INSPECT = Script.of(
+            """
+            -- Returns {type, value, remaining TTL in ms, companion}, or nil if the lock is free.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            """,
+            LuaBlocks.READ,
+            READ_HOLDER,
+            "return found\n");
 
-    /*
-     * Deletes a lock, and signals a waiting backend, or all of them after a group of readers. Deletes only strings.
-     * KEYS: 1 lock, 2 companion, 3 waiting list.
-     * ARGV: 1 beginning of the owner token, or empty for any owner.
-     * Returns the same as INSPECT, and null also for another owner.
-     */
     public static final Script REVOKE = Script.of(
-            RETENTION,
-            READ,
-            SIGNAL,
-            SIGNAL_ALL,
+            """
+            -- Deletes a lock whose owner begins with a prefix, which may be empty. Leaves keys of other types alone.
+            -- Returns the same as inspect.lua, and nil also for another owner.
+            local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+            local owner_prefix = ARGV[1]
+            """,
+            LuaBlocks.RETENTION,
+            LuaBlocks.GROUP_ID,
+            LuaBlocks.READ,
             READ_HOLDER,
             """
-            if held ~= 'string' then
+            if kind ~= 'string' then
               return found
             end
-            if string.sub(found[2], 1, #ARGV[1]) ~= ARGV[1] then
+            if string.sub(held, 1, #owner_prefix) ~= owner_prefix then
               return false
             end
             """,
-            DELETE,
+            LuaBlocks.DELETE,
+            LuaBlocks.SIGNAL_ALL,
             """
-            if string.find(found[2], GROUP_ID) then
-              signal_all(KEYS[3])
+            if string.find(held, GROUP_ID) then
+              signal_all(waiting_key)
             else
-              signal(KEYS[3])
+              signal(waiting_key)
             end
             return found
-            """
-                    .replace("GROUP_ID", GROUP_ID));
+            """);
 
-    /*
-     * Reads several companion keys.
-     * KEYS: companions.
-     * Returns their values in the same order.
-     */
     public static final Script COMPANIONS = Script.of(
-            READ,
+            """
+            -- Returns the values of several companions, in the order of their keys.
+            local companion_keys = KEYS
+            """,
+            LuaBlocks.READ,
             """
             local companions = {}
-            for i, key in ipairs(KEYS) do
-              companions[i] = read(key, '')
+            for i, key in ipairs(companion_keys) do
+              companions[i] = read(key)
             end
             return companions
             """);

@@ -1,131 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
+import static io.polylock.redissupport.internal.LuaScript.block;
+
+import io.polylock.redissupport.internal.LuaReplies;
 import java.util.List;
 
 /** The Lua text of the scripts that a quorum runs on its nodes. The rules of {@link LockScripts} apply. */
 final class QuorumScripts {
 
-    /**
-     * {@code memory} returns the id of the server's data and the time since when the data exists. It writes both if the server has
-     * none. {@code text} converts a large number for a reply.
-     */
-    private static final String MEMORY =
+    private static final String INCARNATION =
             """
+            local FOREIGN_INCARNATION = -12
+
             local function text(number)
               return string.format('%.0f', number)
             end
-            local function memory(key, now)
-              local incarnation = read(key, '')
-              if not incarnation then
-                redis.call('set', key, ARGV[#ARGV] .. ' ' .. text(now))
-                return ARGV[#ARGV], now
+
+            -- Returns the random id of the server's data, and the time since when the data exists. Writes both on an empty server.
+            local function incarnation(key, id_if_new, now)
+              local stored = read(key)
+              if not stored then
+                redis.call('set', key, id_if_new .. ' ' .. text(now))
+                return id_if_new, now
               end
-              return string.match(incarnation, '^([%w-]+) (%d+)$')
+              return string.match(stored, '^([%w-]+) (%d+)$')
             end
             """;
 
-    /*
-     * Acquires a lock, or takes it over, on a node of a quorum.
-     * KEYS: 1 lock, 2 companion, 3 waiting list, 4 incarnation.
-     * ARGV: 1 to 3 as in LockScripts.ACQUIRE, 4 owner token of the current holder for a hand-over, or empty; if this backend waits for the lock
-     * 5 its channel, 6 command that adds it to the list; last the id for a new incarnation.
-     * Returns {token, incarnation id, its age in us, the clock in us, owner before (free, own, givers)}, all as text, or the
-     * remaining TTL of the holder in ms.
-     */
     static final Script JOIN = Script.of(
-                    LockScripts.RETENTION,
-                    LockScripts.READ,
-                    LockScripts.ADD_TO_WAITING_LIST,
-                    MEMORY,
                     """
-            local held = read(KEYS[1], '')
-            if held and held ~= ARGV[1] and (ARGV[4] == '' or held ~= ARGV[4]) then
-              read(KEYS[1], '', 'getex')
-              local left = redis.call('pttl', KEYS[1])
-              if ARGV[7] then
-                add_waiter(ARGV[5], ARGV[6])
-              end
-              return #held == 32 and not string.find(held, '%X') and left or -1000 - left
-            end
+            -- Acquires a lock on one node of a quorum, or takes it over from the giver unless that is empty.
+            -- Returns {token, incarnation id, its age in us, the clock in us, previous owner} as text, or a number as acquire.lua does.
+            -- The channel and the command that adds it to the waiting list are present only if the caller waits.
+            local lock_key, companion_key, waiting_key, incarnation_key = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
             """,
-                    LockScripts.NEXT_TOKEN,
+                    LuaBlocks.RETENTION,
                     """
-            local id, since = memory(KEYS[4], now)
+            local new_id = table.remove(ARGV)
+            local owner, ttl, label, giver, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+            """,
+                    LuaReplies.CONTENTION,
+                    LuaReplies.REFUSALS,
+                    LuaBlocks.READ,
+                    INCARNATION,
+                    "local held = read(lock_key)",
+                    block(
+                            "if held and held ~= owner and (giver == '' or held ~= giver) then",
+                            LuaBlocks.ADD_WAITER,
+                            """
+            read(lock_key, 'getex')
+            local left = redis.call('pttl', lock_key)
+            if channel then
+              add_waiter(channel, push)
+            end
+            local is_owner_token = #held == 32 and not string.find(held, '%X')
+            return is_owner_token and left or FOREIGN_HOLDER - left
+            """),
+                    LuaBlocks.NEXT_TOKEN,
+                    """
+            local id, since = incarnation(incarnation_key, new_id, now)
             if not id then
-              return -12
+              return FOREIGN_INCARNATION
             end
             """,
-                    LockScripts.GRANT,
+                    LuaBlocks.GRANT,
                     """
-            local before = not held and 'free' or held == ARGV[1] and 'own' or 'givers'
+            local before = not held and 'free' or held == owner and 'own' or 'givers'
             return {token_text, id, text(math.max(0, now - since)), text(now), before}
             """)
             .withLeaseReply(List.class::isInstance);
 
-    /*
-     * Reads the incarnation: a random id of the server's data, and the time since when the data exists.
-     * KEYS: 1 incarnation.
-     * ARGV: 1 new start time in us, or empty to keep the old one, 2 id for a new incarnation.
-     * Returns {incarnation id, its age in us, the clock in us}, all as text.
-     */
     static final Script READ_INCARNATION = Script.of(
-            LockScripts.READ,
-            MEMORY,
+            """
+            -- Returns {incarnation id, its age in us, the clock in us} as text. First stores a new start time, unless that is empty.
+            local incarnation_key = KEYS[1]
+            local new_start, new_id = ARGV[1], ARGV[2]
+            """,
+            LuaBlocks.READ,
+            INCARNATION,
             """
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
-            local id, since = memory(KEYS[1], now)
+            local id, since = incarnation(incarnation_key, new_id, now)
             if not id then
-              return -12
+              return FOREIGN_INCARNATION
             end
-            if ARGV[1] ~= '' then
-              since = ARGV[1]
-              redis.call('set', KEYS[1], id .. ' ' .. since)
+            if new_start ~= '' then
+              since = new_start
+              redis.call('set', incarnation_key, id .. ' ' .. since)
             end
             return {id, text(math.max(0, now - since)), text(now)}
             """);
 
-    /*
-     * Stores the fencing token that a quorum has agreed on.
-     * KEYS: 1 lock, 2 companion, 3 incarnation.
-     * ARGV: 1 owner token, 2 fencing token, 3 label, 4 largest clock skew in us, 5 incarnation id that JOIN returned.
-     * Returns 1 confirmed, 0 not the owner, -1 outdated, -2 ahead of the clock, -3 the server lost its data since JOIN.
-     */
     static final Script CONFIRM = Script.of(
-                    LockScripts.RETENTION,
-                    LockScripts.READ,
                     """
-            if read(KEYS[1], '') ~= ARGV[1] then
-              return 0
+            -- Stores the fencing token that a quorum has agreed on. FORGOTTEN means that the server has lost its data since the join.
+            local lock_key, companion_key, incarnation_key = KEYS[1], KEYS[2], KEYS[3]
+            local owner, token_text, label, max_skew_us, id_at_join = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+            """,
+                    LuaBlocks.RETENTION,
+                    "local CONFIRMED, NOT_OWNER, OUTDATED, AHEAD_OF_CLOCK, FORGOTTEN = 1, 0, -1, -2, -3",
+                    LuaReplies.REFUSALS,
+                    LuaBlocks.READ,
+                    """
+            if read(lock_key) ~= owner then
+              return NOT_OWNER
             end
-            local token_text = ARGV[2]
             local token = tonumber(token_text)
-            local companion = read(KEYS[2], '')
+            local companion = read(companion_key)
             local stored = companion and tonumber(string.match(companion, '^(%d+) %x+ '))
             if companion and not stored then
-              return -10
+              return FOREIGN_COMPANION
             end
-            local memory = read(KEYS[3], '')
-            if not companion or not memory or string.match(memory, '^[%w-]+') ~= ARGV[5] then
-              return -3
+            local incarnation = read(incarnation_key)
+            if not companion or not incarnation or string.match(incarnation, '^[%w-]+') ~= id_at_join then
+              return FORGOTTEN
             end
             if stored > token then
-              return -1
+              return OUTDATED
             end
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
-            if token - now > tonumber(ARGV[4]) then
-              return -2
+            if token - now > tonumber(max_skew_us) then
+              return AHEAD_OF_CLOCK
             end
-            local left = redis.call('pttl', KEYS[1])
+            local left = redis.call('pttl', lock_key)
             """,
-                    LockScripts.WRITE_COMPANION,
-                    "return 1")
+                    LuaBlocks.WRITE_COMPANION,
+                    "return CONFIRMED\n")
             .withLeaseReply(reply -> reply.equals(1L));
 
-    /** Stores the text ARGV[1] for ARGV[2] ms. Returns the text that it replaces, or null. */
-    static final Script EXCHANGE = Script.of("return redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2], 'get')");
+    static final Script EXCHANGE = Script.of(
+            """
+            -- Stores the settings of a client of the quorum. Returns those that it replaces, or nil.
+            local settings_key, settings, ttl = KEYS[1], ARGV[1], ARGV[2]
+
+            return redis.call('set', settings_key, settings, 'px', ttl, 'get')
+            """);
 
     private QuorumScripts() {}
 }

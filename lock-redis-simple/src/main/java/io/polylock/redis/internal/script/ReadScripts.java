@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
+import static io.polylock.redissupport.internal.LuaScript.block;
+
+import io.polylock.redissupport.internal.LuaReplies;
 import io.polylock.redissupport.internal.ReaderGroups;
 
 /**
@@ -10,137 +13,142 @@ import io.polylock.redissupport.internal.ReaderGroups;
 final class ReadScripts {
 
     /** Reads the group, if {@code held} is one. */
-    private static final String GROUP =
-            """
+    private static final String GROUP = LuaBlocks.GROUP_ID
+            + """
             local group = held and string.match(held, GROUP_ID)
             local entries = group and held or ''
-            local function store(members, expiry)
-              redis.call('set', KEYS[1], group .. ' shared ' .. members, 'pxat', expiry)
-            end
+            """;
+
+    private static final String STORE =
             """
-                    .replace("GROUP_ID", LockScripts.GROUP_ID);
+            local function store(members, expiry)
+              redis.call('set', lock_key, group .. ' shared ' .. members, 'pxat', expiry)
+            end
+            """;
 
-    private static final String COMPANION = "local function companion() return read(KEYS[2], '') end";
+    private static final String COMPANION =
+            """
+            local function companion()
+              return read(companion_key)
+            end
+            """;
 
-    /** GETEX counts as the first write, so that a full server accepts the SET that follows. */
-    private static final String READ_FOR_WRITE = "local held = read(KEYS[1], '', 'getex')";
+    private static final String READ_FOR_WRITE =
+            "local held = read(lock_key, 'getex') -- after this first write, a full server accepts SET";
 
     private static final String REQUIRE_MEMBER =
             """
             if not own then
-              return held and -1 or 0
+              return held and OTHER_OWNER or ABSENT
             end
             """;
 
-    /*
-     * Starts or joins a group.
-     * KEYS: 1 lock, 2 companion, 3 waiting list.
-     * ARGV: 1 owner token, 2 TTL in ms; if this backend waits, also 3 its channel, 4 command that adds it to the list.
-     * Returns the fencing token as text, or the time in ms for which the lock is contended as a number.
-     */
     static final Script ACQUIRE = Script.of(
-                    LockScripts.RETENTION,
-                    LockScripts.READ,
-                    LockScripts.ADD_TO_WAITING_LIST,
+                    """
+            -- Starts or joins a group of readers. Returns the fencing token as text, or a number as acquire.lua does.
+            -- The channel and the command that adds it to the waiting list are present only if the caller waits.
+            local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+            """,
+                    LuaBlocks.RETENTION,
+                    "local owner, ttl, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4]\n",
+                    LuaReplies.CONTENTION,
+                    LuaReplies.REFUSALS,
+                    LuaBlocks.READ,
+                    LuaBlocks.ADD_WAITER,
                     COMPANION,
                     """
-            local function contended(left)
-              read(KEYS[1], '', 'getex')
-              if ARGV[3] then
-                add_waiter(ARGV[3], ARGV[4])
+            local function contended(reply)
+              read(lock_key, 'getex')
+              if channel then
+                add_waiter(channel, push)
               end
-              return left
+              return reply
             end
-            local held = read(KEYS[1], '')
             """,
+                    "local held = read(lock_key)",
                     GROUP,
+                    STORE,
                     ReaderGroups.MEMBERS,
-                    """
-            if held and not group then
-              local left = redis.call('pttl', KEYS[1])
-              return contended(HOLDER_REPLY)
-            end
-            """
-                            .replace("HOLDER_REPLY", LockScripts.HOLDER_REPLY),
+                    block(
+                            "if held and not group then",
+                            "local left = redis.call('pttl', lock_key)",
+                            LuaBlocks.HOLDER_REPLY,
+                            "return contended(reply)"),
                     ReaderGroups.REQUIRE_ADMISSION,
                     ReaderGroups.GRANT,
-                    "if starts then",
-                    LockScripts.SIGNAL,
-                    LockScripts.SIGNAL_ALL,
-                    """
-              signal_all(KEYS[3])
-            end
-            return string.format('%.0f', token)
-            """)
+                    "-- The readers that wait in other processes can join a new group.",
+                    block("if starts then", LuaBlocks.SIGNAL_ALL, "signal_all(waiting_key)"),
+                    "return string.format('%.0f', token)\n")
             .withLeaseReply(byte[].class::isInstance);
 
-    /* Renews a member. KEYS, ARGV and the reply are those of LockScripts.RENEW for one lease. */
     static final Script RENEW = Script.of(
-                    LockScripts.RETENTION,
-                    LockScripts.READ,
-                    LockScripts.SLACK,
+                    """
+            -- Renews one reader. The second key is the companion.
+            local lock_key = KEYS[1]
+            local owner, ttl = ARGV[1], ARGV[2]
+            """,
+                    LuaBlocks.RETENTION,
+                    LuaReplies.OWNERSHIP,
+                    LuaBlocks.SLACK,
+                    LuaBlocks.READ,
                     READ_FOR_WRITE,
                     GROUP,
                     ReaderGroups.OWN_ENTRY,
                     REQUIRE_MEMBER,
-                    LockScripts.EXTEND_COMPANIONS,
+                    LuaBlocks.EXTEND_COMPANIONS,
                     """
-                    local function replace(value, expiry)
-                      if expiry then
-                        redis.call('set', KEYS[1], value, 'pxat', expiry)
-                      else
-                        redis.call('set', KEYS[1], value, 'keepttl')
-                      end
-                    end
-                    """,
+            local function replace(value, expiry)
+              if expiry then
+                redis.call('set', lock_key, value, 'pxat', expiry)
+              else
+                redis.call('set', lock_key, value, 'keepttl')
+              end
+            end
+            """,
                     ReaderGroups.RENEW,
-                    "return 1")
+                    "return HELD\n")
             .withLeaseReply(reply -> reply.equals(1L));
 
-    /*
-     * Removes a member. The last one frees the lock and signals all waiting backends.
-     * KEYS and the reply are those of LockScripts.RELEASE.
-     * ARGV: 1 owner token.
-     */
     static final Script RELEASE = Script.of(
-            LockScripts.RETENTION,
-            LockScripts.READ,
+            """
+            -- Removes a reader. The last one frees the lock and signals all waiting backends. Only the first key is required.
+            local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
+            local owner = ARGV[1]
+            """,
+            LuaBlocks.RETENTION,
+            LuaBlocks.RELEASE_REPLIES,
+            LuaBlocks.READ,
             READ_FOR_WRITE,
             GROUP,
+            STORE,
             ReaderGroups.MEMBERS,
             REQUIRE_MEMBER,
-            "if #others > 0 then",
-            LockScripts.SLACK,
-            """
-              store_members()
-              local unused_ttl = own - last
-              retention = retention + last - millis
+            block(
+                    "if #others > 0 then",
+                    LuaBlocks.SLACK,
+                    """
+            store_members()
+            local unused_ttl = own - last
+            retention = retention + last - millis
             """,
-            LockScripts.SHORTEN_COMPANION,
-            """
-              return 1
-            end
-            """,
-            LockScripts.SIGNAL,
-            LockScripts.SIGNAL_ALL,
-            LockScripts.DELETE,
-            "return signal_all(KEYS[3]) and 2 or 1");
+                    LuaBlocks.SHORTEN_COMPANION,
+                    "return HELD"),
+            LuaBlocks.DELETE,
+            LuaBlocks.SIGNAL_ALL,
+            "return signal_all(waiting_key) and HELD_UNSIGNALLED or HELD\n");
 
-    /*
-     * Holds back new readers, if a group holds the lock.
-     * KEYS: 1 lock, 2 companion.
-     * ARGV: 1 owner token, which is not used, 2 time in ms.
-     */
     static final Script HOLD_BACK = Script.of(
-            LockScripts.READ,
+            """
+            -- Holds back new readers for ttl ms, if a group holds the lock. The first argument and the reply are not used.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local ttl = ARGV[2]
+            """,
+            LuaBlocks.GROUP_ID,
+            LuaBlocks.READ,
             COMPANION,
             READ_FOR_WRITE,
-            "if held and string.find(held, " + LockScripts.GROUP_ID + ") then",
-            ReaderGroups.HOLD_BACK,
-            """
-            end
-            return 0
-            """);
+            block("if held and string.find(held, GROUP_ID) then", ReaderGroups.HOLD_BACK),
+            "return 0\n");
 
     private ReadScripts() {}
 }

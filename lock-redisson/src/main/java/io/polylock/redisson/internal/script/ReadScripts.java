@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.script;
 
+import static io.polylock.redissupport.internal.LuaScript.block;
+
+import io.polylock.redissupport.internal.LuaReplies;
 import io.polylock.redissupport.internal.LuaScript;
 import io.polylock.redissupport.internal.ReaderGroups;
 
@@ -8,133 +11,148 @@ import io.polylock.redissupport.internal.ReaderGroups;
  * The Lua scripts for readers. The rules of {@link LockScripts} apply. A group is the only field of the lock, so that an {@code RLock}
  * sees an ordinary holder. The name of the field begins with the first eight digits of the owner token that started the group. Its
  * value has the entries of {@link ReaderGroups}.
- *
- * <p>ARGV: 1 owner token, 2 TTL in ms, 3 retention in ms, 4 the command that publishes (empty for none), 5 the lock's channel.
  */
 public final class ReadScripts {
 
     /** The reply of RELEASE if the caller was the last member. */
     public static final long GROUP_ENDED = 2;
 
-    /**
-     * Reads the group, if the lock has one. It reads a free lock too, so that a user who could not release it is not granted.
-     *
-     * <p>The first PEXPIREAT fails before HSET could create a lock that never expires. After it, a full server accepts the HSET.
-     */
-    private static final String GROUP = LockScripts.LOCK
-            + "local suffix = " + LockScripts.GROUP_SUFFIX + "\n"
-            + """
+    private static final String GROUP = String.join(
+            "\n",
+            LuaBlocks.GROUP_SUFFIX,
+            LuaBlocks.WRITE_NOTHING,
+            LuaBlocks.KIND,
+            """
+            -- Reads a free lock too, so that a user who lacks the permissions for the release gets no grant.
             local group, entries = false, ''
-            if (kind == 'hash' or kind == 'none') and redis.call('hlen', KEYS[1]) <= 1 then
-              local field = redis.call('hkeys', KEYS[1])[1] or ''
-              local value = redis.call('hget', KEYS[1], field)
-              if string.sub(field, 9) == suffix and string.find(value, '=', 1, true) then
+            if (kind == 'hash' or kind == 'none') and redis.call('hlen', lock_key) <= 1 then
+              local field = redis.call('hkeys', lock_key)[1] or ''
+              local value = redis.call('hget', lock_key, field)
+              if string.sub(field, 9) == GROUP_SUFFIX and string.find(value, '=', 1, true) then
                 group, entries = string.sub(field, 1, 8), value
               end
             end
+            """);
+
+    private static final String STORE =
+            """
+            -- The first PEXPIREAT fails before HSET could create a lock that never expires. After it, a full server accepts the HSET.
             local function store(members, expiry)
-              redis.call('pexpireat', KEYS[1], expiry)
-              redis.call('hset', KEYS[1], group .. suffix, members)
-              redis.call('pexpireat', KEYS[1], expiry)
+              redis.call('pexpireat', lock_key, expiry)
+              redis.call('hset', lock_key, group .. GROUP_SUFFIX, members)
+              redis.call('pexpireat', lock_key, expiry)
             end
             """;
 
-    /** Starts or joins a group. Returns the same as {@link LockScripts#ACQUIRE}. */
     static final LuaScript ACQUIRE = LuaScript.of(
-            GROUP,
-            ReaderGroups.MEMBERS,
-            LockScripts.COMPANION,
-            LockScripts.SIGNAL,
-            LockScripts.HOLDER_REPLY,
             """
-            local retention = ARGV[3]
+            -- Starts or joins a group of readers. Returns the same as acquire.lua.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, ttl, retention, publish, channel = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
+            """,
+            LuaReplies.CONTENTION,
+            LuaReplies.REFUSALS,
+            GROUP,
+            STORE,
+            ReaderGroups.MEMBERS,
+            LuaBlocks.COMPANION,
+            """
             local function contended(reply)
               write_nothing()
               return reply
             end
-            if kind ~= 'none' and not group then
-              return contended(holder_reply())
-            end
             """,
+            block("if kind ~= 'none' and not group then", LuaBlocks.HOLDER_REPLY, "return contended(holder_reply())"),
             ReaderGroups.REQUIRE_ADMISSION,
-            LockScripts.COUNT_REPLICAS,
+            LuaBlocks.COUNT_REPLICAS,
             ReaderGroups.GRANT,
+            LuaBlocks.SIGNAL,
             """
             if starts or id ~= group then
-              signal(ARGV[4], ARGV[5])
+              signal(publish, channel) -- the readers that wait in other processes can join a new group
             end
-            return with_replicas(text(token))
+            return with_replicas(string.format('%.0f', token))
             """);
 
-    /** Renews a member. Returns 1, 0 and -1 as {@link LockScripts#RENEW}. */
     static final LuaScript RENEW = LuaScript.of(
+            """
+            -- Renews one reader. The second key is the companion.
+            local lock_key = KEYS[1]
+            local owner, ttl, retention = ARGV[1], ARGV[2], ARGV[3]
+            """,
+            LuaReplies.OWNERSHIP,
             GROUP,
             ReaderGroups.OWN_ENTRY,
             """
             if not own then
               write_nothing()
-              return kind == 'none' and 0 or -1
+              return kind == 'none' and ABSENT or OTHER_OWNER
             end
             """,
-            LockScripts.COUNT_REPLICAS,
-            LockScripts.EXTEND_COMPANIONS,
+            LuaBlocks.COUNT_REPLICAS,
+            LuaBlocks.EXTEND_COMPANIONS,
             """
             local function replace(value, expiry)
               if expiry then
-                redis.call('pexpireat', KEYS[1], expiry)
+                redis.call('pexpireat', lock_key, expiry)
               else
                 write_nothing()
               end
-              redis.call('hset', KEYS[1], group .. suffix, value)
+              redis.call('hset', lock_key, group .. GROUP_SUFFIX, value)
             end
             """,
             ReaderGroups.RENEW,
-            "return with_replicas(1)");
+            "return with_replicas(HELD)\n");
 
-    /**
-     * Removes a member. Returns 1 if others remain, and 2 if the lock is free now; -2, 0 and -1 as {@link LockScripts#RELEASE}. If
-     * replicas are counted, each answer is in a list with their number.
-     */
     public static final LuaScript RELEASE = LuaScript.of(
+            """
+            -- Removes a reader. Returns HELD if others remain, and GROUP_ENDED if the lock is free now. The second argument is not used.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local owner, retention, publish, channel = ARGV[1], tonumber(ARGV[3]), ARGV[4], ARGV[5]
+            """,
+            "local GROUP_ENDED = " + GROUP_ENDED,
+            LockScripts.RELEASE_REPLIES,
             GROUP,
+            STORE,
             ReaderGroups.MEMBERS,
-            LockScripts.SIGNAL,
-            LockScripts.COUNT_REPLICAS,
+            LuaBlocks.COUNT_REPLICAS,
             """
             if not own then
               write_nothing()
-              return with_replicas(kind == 'none' and 0 or -1)
+              return with_replicas(kind == 'none' and ABSENT or OTHER_OWNER)
             end
-            local others_remain, retention = #others > 0, tonumber(ARGV[3])
+            local others_remain = #others > 0
             if others_remain then
               store_members()
               retention = retention + last - millis
             else
-              redis.call('hdel', KEYS[1], group .. suffix)
+              redis.call('hdel', lock_key, group .. GROUP_SUFFIX)
             end
             """,
-            LockScripts.SHORTEN_COMPANION,
+            LuaBlocks.SHORTEN_COMPANION,
+            LuaBlocks.SIGNAL,
             """
             if others_remain then
-              return with_replicas(1)
+              return with_replicas(HELD)
             end
-            return with_replicas(type(signal(ARGV[4], ARGV[5])) == 'table' and -2 or 2)
+            return with_replicas(type(signal(publish, channel)) == 'table' and HELD_UNSIGNALLED or GROUP_ENDED)
             """);
 
-    /** Holds back new readers for ARGV[2] ms, if a group holds the lock. Uses only commands that a plain lock uses. */
     static final LuaScript HOLD_BACK = LuaScript.of(
-            LockScripts.LOCK,
-            LockScripts.COMPANION,
-            LockScripts.IS_GROUP,
             """
-            write_nothing()
-            if is_group then
+            -- Holds back new readers for ttl ms, if a group holds the lock. The first argument and the reply are not used.
+            -- Uses only commands that a plain lock uses.
+            local lock_key, companion_key = KEYS[1], KEYS[2]
+            local ttl = ARGV[2]
             """,
-            ReaderGroups.HOLD_BACK,
-            """
-            end
-            return 0
-            """);
+            LuaBlocks.KIND,
+            LuaBlocks.IS_HELD_BY,
+            LuaBlocks.WRITE_NOTHING,
+            LuaBlocks.COMPANION,
+            LuaBlocks.IS_GROUP,
+            "write_nothing()",
+            block("if is_group then", ReaderGroups.HOLD_BACK),
+            "return 0\n");
 
     private ReadScripts() {}
 }

@@ -29,8 +29,8 @@ public final class ScriptCalls {
         this.retention = retention;
         this.retentionMillis = Long.toString(retention.duration().toMillis());
         this.internals = internals;
-        this.countReplicas = internals.checksReplicas() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
-        this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LockScripts.WITH_REPLICAS) : List.of();
+        this.countReplicas = internals.checksReplicas() ? List.of(LuaBlocks.WITH_REPLICAS) : List.of();
+        this.countReplicasAtRelease = internals.checksSentinels() ? List.of(LuaBlocks.WITH_REPLICAS) : List.of();
     }
 
     public ScriptCall acquire(LockRequest request) {
@@ -45,7 +45,7 @@ public final class ScriptCalls {
     }
 
     private List<String> checksOfAcquire() {
-        return countReplicas.isEmpty() && !isOnMaster ? List.of(LockScripts.ON_MASTER) : countReplicas;
+        return countReplicas.isEmpty() && !isOnMaster ? List.of(LuaBlocks.ON_MASTER) : countReplicas;
     }
 
     public ScriptCall handOver(OwnerToken giver, LockRequest heir) {
