@@ -70,7 +70,10 @@ public final class AcquireAttempt {
         return new PendingStep<>(answer, () -> finish(slot, request, validity.startNanos(), answer, obstacle, toLease));
     }
 
-    /** What will hold a slot if the next request finds it taken. An undo that is answered later may come too late for that request. */
+    /**
+     * Returns the likely holder in case the next request finds the lock taken. It is read before the request is sent, because an undo
+     * that ends meanwhile may reach the store after that request.
+     */
     public Obstacle obstacle(Slot slot) {
         return context.undoQueue().mayHold(slot) ? Obstacle.OWN_REQUEST : Obstacle.OTHER_OWNER;
     }

@@ -148,7 +148,10 @@ public final class AcquireLoop implements AcquireSteps {
         return Optional.empty();
     }
 
-    /** The store admits readers again by itself, with the end of the wait at the latest, so a writer that gives up sends nothing. */
+    /**
+     * Asks the store to refuse new readers. That mark expires with the wait at the latest, so a writer that gives up need not remove
+     * it.
+     */
     private void startHoldingBack(ReadLeases readers) {
         Duration time = waitQueues.refusedByReaders(waiter);
         send("holding back the readers", () -> holdBack(readers, time));

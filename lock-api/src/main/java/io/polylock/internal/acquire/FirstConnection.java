@@ -37,7 +37,10 @@ public final class FirstConnection {
         this.longestNanos = Checks.saturatedNanos(longest);
     }
 
-    /** Runs a call and its repetitions, which wait for one time limit unless the call does not wait. */
+    /**
+     * Runs a call, and repeats it while the first connection is being made. A repetition waits for one request timeout, or not at all
+     * if the call has no wait.
+     */
     public <T> T run(Duration wait, Call<T> call) throws InterruptedException {
         callStarted();
         Optional<LockBackendException> earlier = Optional.empty();
@@ -56,7 +59,10 @@ public final class FirstConnection {
         }
     }
 
-    /** A repetition that was not applied does not make the outcome of an earlier request known. */
+    /**
+     * Selects the failure to report. If an earlier attempt had an unknown outcome, that stays true although the last one was not
+     * applied.
+     */
     public static LockBackendException failureOfCall(
             Optional<LockBackendException> earlier, LockBackendException last) {
         return earlier.filter(first -> first.outcome() == Outcome.UNKNOWN && last.outcome() == Outcome.NOT_APPLIED)
@@ -75,7 +81,10 @@ public final class FirstConnection {
         }
     }
 
-    /** A request that fails early has got an error as its answer, unless it has met the timeout of an earlier attempt to connect. */
+    /**
+     * Ends the repetitions if a failure shows that the client is loaded and has met a real error. A quick failure shows that too,
+     * unless its cause is the timeout of a connection attempt that began earlier.
+     */
     public void requestFailed(LockBackendException failure, long tookNanos, Duration timeLimit) {
         boolean isEarly = tookNanos < timeLimit.toNanos() / 2;
         if (!isOver
@@ -85,7 +94,10 @@ public final class FirstConnection {
         }
     }
 
-    /** Returns false if a repetition could outlast the time. */
+    /**
+     * Returns whether the call starts again: the store has only been silent so far, and another attempt fits into the time for the
+     * first connection.
+     */
     public boolean repeats(LockBackendException failure) {
         if (!isOver && !mayBeSilence(failure)) {
             answered();

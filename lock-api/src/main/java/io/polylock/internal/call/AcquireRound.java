@@ -82,7 +82,7 @@ public final class AcquireRound {
                 .mapToObj(i -> calls.attempt()
                         .start(context.asyncSender(), slots.get(i), locks.get(i).options(), timeLimit, attemptContext))
                 .toList();
-        // The backend ends each request at its time limit.
+        // This wait needs no tight limit, because the backend ends each request at its timeout.
         Futures.awaitAll(attempts.stream().map(PendingStep::answer).toList(), context.clock(), Checks.LARGEST_TTL);
         List<LeaseHandle> kept = new ArrayList<>();
         List<LeaseHandle> unused = new ArrayList<>();
@@ -97,7 +97,10 @@ public final class AcquireRound {
         return new Result(kept, unused, missed.stream().findFirst());
     }
 
-    /** Does not throw, because each answer must become a lease or an undo. The next step of the call meets the same obstacle. */
+    /**
+     * Turns an answer into a lease or an undo. An exception counts as "taken", so that the other answers of the round are still
+     * handled. The call then asks for this lock alone, and gets the exception again.
+     */
     private static AttemptResult finish(PendingStep<AttemptResult> attempt) {
         try {
             return Interrupts.defer(attempt.rest()).orElse(AttemptResult.Contended.TAKEN);

@@ -10,7 +10,10 @@ import java.time.Duration;
 /** The time of one {@code acquireAll}, which all its locks share. Used by one thread. */
 final class CallTime {
 
-    /** Two rounds at the same time may each get a part of the locks. A shorter wait leaves neither call the time to get the rest. */
+    /**
+     * Two calls that ask at the same time may each get a part of the locks, and must then try again. A wait below this leaves no time
+     * for that, so it takes its locks one by one.
+     */
     private static final Duration LEAST_WAIT_FOR_A_ROUND = Duration.ofMillis(100);
 
     private final EngineContext context;
@@ -58,7 +61,7 @@ final class CallTime {
         return !getsWholeWait() && remaining().compareTo(Duration.ZERO) <= 0;
     }
 
-    /** The rest of the wait. It is at least a moment, in which a free lock is still asked for. */
+    /** Returns the rest of the wait. It is at least a nanosecond, so that the call still asks once for a lock that may be free. */
     Duration waitWithoutOvertime() {
         return getsWholeWait() ? wait : Durations.max(wait.minus(elapsed()), Duration.ofNanos(1));
     }
@@ -101,7 +104,10 @@ final class CallTime {
         }
     }
 
-    /** A call that has spent most of its wait on one lock gets overtime for the others, once. It would otherwise release that lock unused. */
+    /**
+     * The call has got a lock. If that took more than half of the wait, it gets overtime for its remaining locks, once. It would
+     * otherwise time out and release this lock unused.
+     */
     void waitEnded() {
         Duration waited = endStep();
         spentOnGrants = spentOnGrants.plus(waited);

@@ -84,7 +84,10 @@ public final class Calls {
                 .run(wait, attempt));
     }
 
-    /** Waits on the calling thread for a candidate, which has checked the arguments. The wait is never repeated, and its timeout is no event. */
+    /**
+     * Waits on the calling thread for a candidate in a leader election, which has checked the arguments. The candidate tries again by
+     * itself, so the wait is not repeated, and its timeout publishes no event.
+     */
     public LeaseHandle acquireOnce(LockName name, LockOptions options, Duration wait, Waiter.Origin origin)
             throws InterruptedException {
         LockClock.Pause pause = context.clock().newPause();
@@ -172,7 +175,7 @@ public final class Calls {
         return Slot.first(name).withMode(options.mode());
     }
 
-    /** A wait of zero has the time limit of a request. */
+    /** A call with a wait of zero makes one attempt, which may take the timeout of a request. */
     private Duration timeOf(Duration wait) {
         return wait.isZero() ? context.answerWithin() : wait;
     }

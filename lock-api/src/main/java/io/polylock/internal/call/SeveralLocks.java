@@ -111,7 +111,8 @@ public final class SeveralLocks {
             if (time.isOver()) {
                 throw LockTimeoutException.ofUsedUpWait(lock.name().value(), time.elapsed());
             }
-            // Behind a long holder, each call would block its earlier locks for the whole overtime, and get nothing.
+            // An earlier call has missed this lock even with overtime, so its holder is probably slow. More overtime
+            // would only block the locks that this call already has.
             Duration wait =
                     calls.waitQueues().isStalled(lock.name()) ? time.waitWithoutOvertime() : time.waitWithOvertime();
             LeaseHandle lease = oneLock.await(lock.name(), lock.options(), wait, time.origin(), pause);
@@ -130,7 +131,10 @@ public final class SeveralLocks {
         return failure;
     }
 
-    /** Continues in the background after a time, at most that of a request. */
+    /**
+     * Releases leases that the caller will not get. Waits for the given time, at most for one request timeout; the releases then
+     * continue in the background.
+     */
     private void releaseUnused(List<LeaseHandle> leases, Duration longest) {
         var releases = leases.stream().map(LeaseHandle::startReleaseOfUnused).toList();
         Futures.awaitAll(releases, context.clock(), Durations.min(longest, context.answerWithin()));

@@ -26,13 +26,16 @@ public final class SingleAttempt implements AcquireSteps {
     private final Waiter waiter;
     private final SlotSearch search;
 
-    /** Set by the first request, or by the timeout that takes its place. */
+    /** The first request and the deadline compete for this flag. Either the request is sent, or the call fails without one. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
     private boolean started;
     private long timeLimitNanos;
 
-    /** The call, or the last answer. The time limit of the next request counts from it, because that may wait for a place. */
+    /**
+     * The time at which the next request became due. Its timeout counts from here, because it may first wait behind other asynchronous
+     * requests.
+     */
     private long dueNanos;
 
     public SingleAttempt(CallContext calls, RequestSender sender, Waiter waiter) {

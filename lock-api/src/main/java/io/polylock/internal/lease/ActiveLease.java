@@ -129,7 +129,7 @@ public final class ActiveLease {
         return request;
     }
 
-    /** As at the grant, because an extension may have options with another number of permits. */
+    /** Returns whether the lease was granted as exclusive. An extension with other options does not change that. */
     boolean isExclusive() {
         return exclusive;
     }
@@ -161,8 +161,8 @@ public final class ActiveLease {
     }
 
     /**
-     * Starts a renewal if a step of the wall clock has shortened the lease. The timer reports the end of a lease that the step has
-     * overtaken, because the caller may hold monitors.
+     * Returns the time for which the holder may rely on the lease. If a step of the wall clock has shortened it, a renewal starts. If
+     * the step has ended it, the timer reports the loss, because the caller may hold monitors.
      */
     Duration remaining() {
         Duration remaining = state.remaining();
@@ -219,7 +219,10 @@ public final class ActiveLease {
         return renewal.phase() != Phase.LOST;
     }
 
-    /** Releases a lock that a late renewal has extended. It has no holder any more, but its minimum hold may last. */
+    /**
+     * A renewal has succeeded after the lease was declared lost, so the store keeps a lock without a holder. This releases it, after
+     * any minimum hold.
+     */
     private void releaseLostLock() {
         Duration minHold = state.remainingMinHold();
         if (minHold.isZero()) {
@@ -238,7 +241,10 @@ public final class ActiveLease {
         report(state.lose(cause));
     }
 
-    /** After a full heap it continues with the step that has failed, because the state returns a loss only once. */
+    /**
+     * Reports a loss in steps. The state returns each loss only once, so after an {@link OutOfMemoryError} the failed step is repeated
+     * and no step is skipped.
+     */
     private void report(Optional<LeaseState.Loss> loss) {
         for (int step = 0; loss.isPresent() && step <= loss.get().actions().size() + STEPS_BEFORE_ACTIONS; ) {
             try {
@@ -280,9 +286,8 @@ public final class ActiveLease {
     }
 
     /**
-     * Plans no release if more than a TTL of the minimum hold is left: all requests so far had the end of the minimum hold as the end
-     * of their TTL, so the store frees the lock then, apart from the delay of a request, and
-     * a timer would only occupy memory. That does not hold after an extension.
+     * Plans the release for the end of the minimum hold. If that is more than a TTL away, the lock already expires in the store at
+     * that time, so no timer is needed. An extension may have moved the expiry, and therefore always needs one.
      */
     private void releaseAfterMinHold(Duration delay) {
         if (extensionSent || delay.compareTo(state.ttl()) <= 0) {

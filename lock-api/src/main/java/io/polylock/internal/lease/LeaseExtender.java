@@ -37,7 +37,8 @@ public final class LeaseExtender {
                     "lock '" + name + "' has the mode " + options.mode() + ", and cannot extend the " + lease
                             + ": a lease keeps its mode, so release it and acquire the lock again");
         }
-        if (!handle.isLost()) { // Half of the time is left for a renewal after a lost answer.
+        // The request gets half of the remaining time. If its answer is lost, a renewal can use the other half.
+        if (!handle.isLost()) {
             renew(handle.activeLease(), options, remaining -> remaining / 2);
         }
         handle.requireHeld();
@@ -58,7 +59,7 @@ public final class LeaseExtender {
         }
     }
 
-    /** @param longest gives the most nanoseconds of the request for those that the lease has left */
+    /** @param longest computes the longest timeout of the request from the remaining time of the lease, both in nanoseconds */
     private void renew(ActiveLease lease, LockOptions options, LongUnaryOperator longest) {
         try {
             renewWithPermit(lease, options, longest);

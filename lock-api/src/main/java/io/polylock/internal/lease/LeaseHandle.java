@@ -106,7 +106,10 @@ public final class LeaseHandle implements Lease {
         lease.bindTo(thread);
     }
 
-    /** Returns whether the lease has ended. Unlike {@link #isHeld}, it leaves a step of the wall clock to the next renewal. */
+    /**
+     * Returns whether the lease has ended. Unlike {@link #isHeld}, it does not read the wall clock, so a renewal can still save the
+     * lease after a step of that clock.
+     */
     public boolean isLost() {
         return lease.state().phase() != LeaseState.Phase.HELD || lease.state().remainingNanos() <= 0;
     }
@@ -155,7 +158,7 @@ public final class LeaseHandle implements Lease {
         return AsyncReleases.start(lease, lease::release);
     }
 
-    /** Does the same without the minimum hold, as {@link #releaseUnused}. */
+    /** Like {@link #startRelease}, for a lease that the application never got. No work has run, so the minimum hold is ignored. */
     public CompletableFuture<ReleaseOutcome> startReleaseOfUnused() {
         return AsyncReleases.start(lease, lease::releaseNow);
     }

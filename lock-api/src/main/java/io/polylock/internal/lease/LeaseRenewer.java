@@ -30,9 +30,12 @@ final class LeaseRenewer {
 
     /** The time limits of a renewal. */
     enum TimeLimit {
-        /** Lets the late answer of a slow store count. A lease has at most one such renewal at a time. */
+        /**
+         * Covers most of the remaining validity, so that a slow store can still answer. A lease has at most one such renewal at a
+         * time.
+         */
         LONG,
-        /** For the renewals that follow while that one has no answer, because its connection may be dead. */
+        /** For further renewals while the long one is unanswered. They are sent because its connection may be dead. */
         USUAL
     }
 
@@ -65,7 +68,10 @@ final class LeaseRenewer {
                 Math.min(intervalNanos(lease), context.answerWithin().toNanos()));
     }
 
-    /** Leaves the end of the validity to another attempt, because the pool of the backend may have only one connection. */
+    /**
+     * Returns the long timeout. It ends before the validity, because the request may block the backend's only connection, and another
+     * attempt needs time after it.
+     */
     long longTimeLimitNanos(ActiveLease lease) {
         long remaining = lease.state().remainingNanos();
         long usual = context.answerWithin().toNanos();
@@ -83,7 +89,10 @@ final class LeaseRenewer {
         }
     }
 
-    /** Shares the permit of a lease for a renewal. Ends that at once if the lease is over, because its release may wait for it. */
+    /**
+     * Builds the renewal of a lease, and takes a share of its {@link RequestPermit}. If the lease has ended meanwhile, the share is
+     * returned at once, because the release waits for it.
+     */
     private Optional<Renewal> prepare(ActiveLease lease, TimeLimit timeLimit) {
         long usual = timeLimitNanos(lease);
         OptionalInt share = usual > 0 && lease.state().phase() == LeaseState.Phase.HELD

@@ -126,8 +126,9 @@ public final class LeaseState {
     }
 
     /**
-     * The options that also give a nested call its TTL and its renewal, and keep the ends of both holds. A call with a maximum hold starts no
-     * renewal, which would outlast that. Empty if the lease covers the call but for the drift.
+     * Returns the options with which this lease also satisfies a nested call: the longer TTL, and renewal if either has it. The
+     * minimum and maximum hold keep their ends. A nested call with a maximum hold turns no renewal on, because that would continue
+     * after the hold. Empty if the lease is long enough already.
      */
     synchronized Optional<LockOptions> optionsToCover(LockOptions nested) {
         Duration left = remainingValidity().plusNanos(validity.driftNanos());
@@ -149,7 +150,10 @@ public final class LeaseState {
                 options.mode()));
     }
 
-    /** Counts the minimum and maximum hold of other options from a request that the store has just confirmed, unless the lease is over. */
+    /**
+     * Switches to the options of an extension that the store has just confirmed. Their minimum and maximum hold start again. Does
+     * nothing if the lease is over.
+     */
     synchronized void restart(LockOptions newOptions, long sentNanos) {
         if (phase == Phase.HELD && causeIfExpired().isEmpty()) {
             options = newOptions;
@@ -184,7 +188,10 @@ public final class LeaseState {
         return graceAfterStep.isPresent();
     }
 
-    /** If a step of the wall clock has led into the last third, the renewal first gets a tenth of the remaining validity. */
+    /**
+     * Returns the time until only a third of the TTL is left, when a leader must stop. If a step of the wall clock has jumped past
+     * that point, the leader first waits a tenth of the remaining validity for the renewal.
+     */
     synchronized Duration untilLastThird() {
         long now = clock.nanoTime();
         long third = options.ttl().toNanos() / 3;
@@ -232,8 +239,8 @@ public final class LeaseState {
     }
 
     /**
-     * Returns whether the manager itself ended the lease, so that the holder may still work under the protection of the
-     * store's record.
+     * Returns whether the manager has ended the lease, by closing or at the maximum hold. The holder may then still be working, so the
+     * lock is left to its TTL.
      */
     synchronized boolean mayStillBeUsed() {
         return lossCause
@@ -363,7 +370,8 @@ public final class LeaseState {
         if (remaining.isZero() || releaseOutcome.isPresent()) {
             return Optional.empty();
         }
-        // A lost lease also keeps its lock, because the validity ends before the TTL, which may be the minimum hold.
+        // The release of a lost lease is postponed too. The store may still have its lock, and must keep it for the
+        // minimum hold.
         releaseOutcome = Optional.of(lossCause.isEmpty() ? ReleaseOutcome.RELEASED : ReleaseOutcome.NOT_HELD);
         return Optional.of(remaining);
     }

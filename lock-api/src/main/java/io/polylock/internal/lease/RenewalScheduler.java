@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
 public final class RenewalScheduler {
 
     /**
-     * Divides the size of a batch after an unknown outcome. Two failures turn a full batch of 256 leases into single
-     * leases, because one lease may have caused the failure, and the validity may end before further attempts.
+     * Divides the size of a batch after an unknown outcome, because one lease, such as one with a locked row, may have failed them
+     * all. The validity allows few attempts, so two failures already turn 256 leases into single ones.
      */
     private static final int SPLIT = 16;
 
@@ -79,7 +79,8 @@ public final class RenewalScheduler {
     /**
      * The common properties of the leases of a batch.
      *
-     * @param mode a store may need a statement for each, and a slow one would then need twice the time for a mixed batch
+     * @param mode readers and writers are kept apart, because a store may need a statement for each, which doubles the time of a mixed
+     *     batch
      * @param intervalMagnitude the {@link #magnitude} of the renewal interval
      * @param maxSize the number of leases that may share a request
      */
@@ -123,8 +124,8 @@ public final class RenewalScheduler {
     }
 
     /**
-     * Schedules the next renewal of a lease. The interval counts from the start of the request that granted or renewed
-     * it, as the validity does, so the renewal is due at once after a slow answer. It is also after a step of the wall clock.
+     * Schedules the next renewal of a lease. The interval counts from the start of the last confirmed request, as the validity does.
+     * So the renewal is due at once after a slow answer, and also after a step of the wall clock.
      */
     public void schedule(ActiveLease lease) {
         scheduleWith(lease, key(lease, dueNanos(lease), leaseRenewer.maxBatch(lease)));
@@ -167,7 +168,8 @@ public final class RenewalScheduler {
     }
 
     private Set<ActiveLease> newBatch(BatchKey key) {
-        List<ActiveLease> taken = new ArrayList<>(); // outlasts a run that meets a full heap
+        // The task runs again after an OutOfMemoryError, and must not lose the leases that it has taken.
+        List<ActiveLease> taken = new ArrayList<>();
         context.sharedTimer().after(Duration.ofNanos(key.dueNanos - context.nanoTime()), () -> startBatch(key, taken));
         return new LinkedHashSet<>();
     }
@@ -207,7 +209,7 @@ public final class RenewalScheduler {
         });
     }
 
-    /** Plans the attempt that follows if there is no answer in time. An answer replaces it. */
+    /** Plans another renewal in case the present one gets no answer in time. An answer cancels it, by scheduling the regular one. */
     private void scheduleNextAttempt(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> delay) {
         leases.stream().mapToLong(delay).min().ifPresent(nanos -> {
             BatchKey next = key(leases.get(0), context.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
@@ -240,7 +242,10 @@ public final class RenewalScheduler {
         }
     }
 
-    /** Must precede the scheduling of the next renewal, which is due at once after a slow answer. */
+    /**
+     * Records that the renewals with the long timeout have ended. This comes before the next ones are scheduled, because those may be
+     * due at once and would get only the usual timeout.
+     */
     private void stopAwaiting(List<ActiveLease> leases, RenewalQueue queue) {
         if (queue.timeLimit() == TimeLimit.LONG) {
             leases.forEach(awaited::remove);
@@ -248,9 +253,8 @@ public final class RenewalScheduler {
     }
 
     /**
-     * The queue for renewals on one server with a time limit of the same magnitude. A request to a silent server, or
-     * with a long time limit, must not delay the renewal of another lease, which could expire in the meantime. Nor must the many
-     * single requests of a backend that serves its readers separately.
+     * Returns the queue for a batch. Each server and each size of timeout has its own threads, and so have readers that a backend
+     * renews one by one. Slow requests of one kind then cannot delay other leases until they expire.
      */
     private synchronized RenewalQueue queue(String server, BatchKey key, TimeLimit timeLimit) {
         int magnitude =
@@ -327,7 +331,7 @@ public final class RenewalScheduler {
         return failure.outcome() == Outcome.UNKNOWN ? Math.max(1, size / SPLIT) : maxBatch;
     }
 
-    /** A lease that was renewed all the same gets its usual time. */
+    /** Schedules failed renewals again. A lease that another request has renewed meanwhile keeps its regular interval. */
     private void repeat(List<ActiveLease> failed, int maxBatch, Throwable failure) {
         failed.stream().filter(lease -> !isDue(lease)).forEach(this::schedule);
         List<ActiveLease> leases = failed.stream().filter(this::isDue).toList();

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Orders the requests of one lease. Renewals share the permit. A release or an extension takes it alone, so that it overtakes no renewal,
- * except one that has had no answer for the usual time limit, or that another has overtaken. Thread-safe.
+ * Orders the requests of one lease. Renewals share the permit, and a release or an extension takes it alone, so it waits for running
+ * renewals. It stops waiting when the newest renewal has ended or has exceeded the usual timeout. Thread-safe.
  */
 final class RequestPermit {
 
@@ -49,7 +49,8 @@ final class RequestPermit {
     synchronized void endShare(int share) {
         renewals--;
         if (share == lastShare) {
-            renewalsOverdueNanos = clock.nanoTime(); // it has overtaken the others
+            // The newest renewal has ended, so a release need not wait for older ones.
+            renewalsOverdueNanos = clock.nanoTime();
         }
         waiting.forEach(LockClock.Pause::wake);
     }

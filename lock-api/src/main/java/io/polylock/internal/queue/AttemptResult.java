@@ -22,7 +22,7 @@ public sealed interface AttemptResult {
      */
     record Contended(Optional<Duration> freeIn, Obstacle obstacle) implements AttemptResult {
 
-        /** A lock of which nothing else is known. */
+        /** The result for a taken lock whose holder and remaining TTL are unknown. */
         public static final Contended TAKEN = new Contended(Optional.empty(), Obstacle.OTHER_OWNER);
 
         /** Combines the answers for two slots of one lock. */
@@ -53,7 +53,7 @@ public sealed interface AttemptResult {
         /** What a failure says about the store. */
         public enum Evidence {
             STRONG,
-            /** The request had less time than usual, because its wait ended, and used it up. */
+            /** The end of the wait shortened the request's timeout, and the request ran into it. The store may still be healthy. */
             WEAK
         }
 
@@ -61,7 +61,7 @@ public sealed interface AttemptResult {
             this(failure, Evidence.STRONG);
         }
 
-        /** Judges the failure by the time that its request took. */
+        /** Marks the failure as weak evidence if the request had a shortened timeout and used at least half of it. */
         public Failed after(long tookNanos, Duration timeLimit, Duration usualTimeLimit) {
             boolean wasCutShort = timeLimit.compareTo(usualTimeLimit) < 0 && tookNanos >= timeLimit.toNanos() / 2;
             return wasCutShort ? new Failed(failure, Evidence.WEAK) : this;

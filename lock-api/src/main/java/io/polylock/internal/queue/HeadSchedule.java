@@ -37,7 +37,10 @@ final class HeadSchedule {
     /** The longest time for which a queue stays without a waiter. */
     private static final Duration KEPT_EMPTY = Duration.ofMillis(100);
 
-    /** A shorter wait does not pause before its first request, because that would leave too little time for the answer. */
+    /**
+     * A call with less wait left than this skips the pause for other managers, because its request could not be answered in time
+     * afterwards.
+     */
     private static final long SHORT_WAIT_NANOS = Duration.ofMillis(100).toNanos();
 
     /** The longest poll interval behind a holder of another program. Such programs usually poll as often. */
@@ -76,13 +79,16 @@ final class HeadSchedule {
     private boolean awaitsOtherManager;
     private boolean signalledSinceRelease;
 
-    /** A new subscription signals a free lock, which is meant for another manager during a pause. */
+    /**
+     * True during a pause that began without a subscription. A new subscription reports at once that the lock is free, and following
+     * that signal would take the lock from the manager whose turn it is.
+     */
     private boolean ignoresSignals;
 
     /** Another program has held the lock. Until this time, its instances are assumed to poll for it. */
     private long foreignPollsUntil;
 
-    /** The time from the last granted request to the last release of its series. */
+    /** The length of this manager's last turn: from the request that got the lock to the release after its last hand-over. */
     private long lastTurnNanos;
 
     HeadSchedule(EngineSettings engineSettings, Turns turns, LockClock clock) {
@@ -124,8 +130,8 @@ final class HeadSchedule {
     }
 
     /**
-     * Starts the subscription of a call that has come after a short pause. Without it, a manager that always finds the lock free
-     * between two turns of others would never join them.
+     * Starts a needed subscription before the first request of a new call. A manager that always finds the lock free between the turns
+     * of others would otherwise never subscribe, and would keep overtaking them.
      */
     boolean startSubscriptionForNextTurn() {
         return reason == WokenBy.FIRST_ASK && startSubscription();
@@ -135,7 +141,10 @@ final class HeadSchedule {
         requestAt(now, WokenBy.POLL);
     }
 
-    /** A call has joined the empty queue. It keeps a running pause, unless its wait is short. */
+    /**
+     * A call has joined the empty queue. If the queue is pausing for another manager, the call waits for the end of that pause, unless
+     * its own wait is short.
+     */
     void newCall(long remainingNanos, long now) {
         if (nanosUntilNextRequest(now) <= 0 || remainingNanos < SHORT_WAIT_NANOS) {
             awaitsOtherManager = false;
@@ -143,7 +152,10 @@ final class HeadSchedule {
         }
     }
 
-    /** The time for which the queue stays without a waiter. It ends with a signal, which the backend must then pass on. */
+    /**
+     * Returns how long the queue is kept without waiters. If it has received a release signal, it is removed at once, so that the
+     * backend passes the signal to another manager.
+     */
     Duration timeToStayEmpty() {
         return reason == WokenBy.SIGNAL ? Duration.ZERO : KEPT_EMPTY;
     }
@@ -153,7 +165,7 @@ final class HeadSchedule {
         return signals == Signals.CONFIRMED;
     }
 
-    /** Returns whether the lock is left to other managers for so long that a wait may end in the meantime. */
+    /** Returns whether this manager is pausing so that another one can take the lock. */
     boolean awaitsOtherManager() {
         return awaitsOtherManager;
     }
@@ -167,14 +179,17 @@ final class HeadSchedule {
         return heldByOtherManager || awaitsOtherManager;
     }
 
-    /** A wait is about to end. With signals, a request that was sent just now is enough. */
+    /** A wait is about to end, so the queue asks a last time. It skips that if it receives signals and has asked very recently. */
     void askOnceMore(long now) {
         if (!hasSignals() || now - requestStart > SHORT_WAIT_NANOS) {
             askAgain(now);
         }
     }
 
-    /** Makes a request due now if the lock may be free. With signals, which may be late, that happens once in a poll interval at most. */
+    /**
+     * Makes a request due now if another manager may have released the lock. A queue that receives signals only guards against a late
+     * one, so it does this at most once in the longest poll interval.
+     */
     void askAgain(long now) {
         boolean trustsSignals = hasSignals() && !awaitsOtherManager && now - signalsTrustedUntil < 0;
         if (isHeldElsewhere() && !trustsSignals) {
@@ -198,7 +213,8 @@ final class HeadSchedule {
             requestAt(now + withJitter(pollInterval.next()), WokenBy.POLL);
         }
         if (answerOutdated) {
-            requestAt(now, WokenBy.SIGNAL); // A release while the request was in flight may have come after its answer.
+            // The lock was released while the request was in flight, so it may be free by now.
+            requestAt(now, WokenBy.SIGNAL);
         }
     }
 
@@ -215,8 +231,8 @@ final class HeadSchedule {
         handoverSeries = HandoverSeries.NONE;
         subscribeIfNeeded();
         holderTtl.ifPresent(ttl -> pollInterval.holderSeen(ttl, requestStart, now));
-        // No signal tells that an own request does not hold the lock, and until the next answer each timeout would
-        // blame it.
+        // An unanswered request of this manager may be the holder. No signal will settle that, so the queue keeps
+        // polling.
         boolean awaitsSignal = hasSignals() && answer.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
         Duration interval = answer.obstacle() == AttemptResult.Obstacle.FOREIGN_OWNER
                 ? Durations.min(pollInterval.next(), BEHIND_FOREIGN_HOLDER)
@@ -230,14 +246,20 @@ final class HeadSchedule {
         }
     }
 
-    /** Readers hold the lock, and the first waiter has to hold them back again after this time. */
+    /**
+     * Makes the next request due within this time. A writer that waits for readers needs that to renew its mark, which holds back new
+     * readers.
+     */
     void askAgainWithin(long nanos, long now) {
         if (nanos + AFTER_TTL_NANOS < nanosUntilNextRequest(now)) {
             requestAt(now + nanos + AFTER_TTL_NANOS, WokenBy.POLL);
         }
     }
 
-    /** A reader of this manager was granted. The next reader can join it, and a writer has to hold back further ones. */
+    /**
+     * A reader of this manager has got the lock, so the next waiter asks at once: a reader can join the group, and a writer must start
+     * to hold back new readers.
+     */
     void readerGranted(long now) {
         turns.pauseEnded();
         awaitsOtherManager = false;
@@ -245,7 +267,7 @@ final class HeadSchedule {
         requestAt(now, reason);
     }
 
-    /** A reader of this manager has ended, and the store signals nothing that tells the first waiter. */
+    /** A reader of this manager has ended, and no signal will report that. The first waiter therefore asks at once. */
     void readerEnded(long now) {
         answerOutdated = true;
         requestAt(now, WokenBy.LOCAL_RELEASE);
@@ -268,10 +290,11 @@ final class HeadSchedule {
     }
 
     /**
-     * This manager has released the lock, and the store has reported that another one waits.
+     * This manager has released the lock, and the store has reported that another manager waits. The queue usually pauses for that
+     * one.
      *
-     * @param ended the series of hand-overs that the lease belonged to, which goes on if the other manager may be dead
-     * @param timeToAsk the time that the other manager usually needs
+     * @param ended the series of hand-overs of the lease; it continues without a pause if the other manager seems dead
+     * @param timeToAsk the time that the other manager usually needs to send its request
      */
     void leftToOthers(HandoverSeries ended, Duration timeToAsk, long now) {
         turns.otherManagerSeen();
@@ -294,7 +317,10 @@ final class HeadSchedule {
         requestAt(now, WokenBy.LOCAL_RELEASE);
     }
 
-    /** Without a subscription, the turn of the other manager may end unnoticed, so the pause is short. */
+    /**
+     * Pauses for the turn of another manager. With a subscription, the next release signal ends the pause, so it can be long. Without
+     * one, or if that manager seems dead, the pause is short.
+     */
     private void pauseForWaitingManager(Duration timeToAsk, long now) {
         Turns.Pause pause = hasSignals() && !turns.assumesDeadManager() ? Turns.Pause.LONG : Turns.Pause.SHORT;
         long longest = engineSettings.handovers().pauseForNotifiedManager().toNanos();
@@ -362,7 +388,10 @@ final class HeadSchedule {
         requestAt(now + nanosForForeignPolls(now), WokenBy.SIGNAL);
     }
 
-    /** Shorter than the time for which the manager that has released the lock keeps its empty queue. */
+    /**
+     * Returns how long the lock stays free for another program that polls. The time must end before an empty queue is removed, because
+     * a new queue would not know of the pause.
+     */
     private long nanosForForeignPolls(long now) {
         return foreignPollsUntil - now > 0 ? Math.min(lastTurnNanos / SERIES_PER_PAUSE, KEPT_EMPTY.toNanos() / 2) : 0;
     }
@@ -386,8 +415,8 @@ final class HeadSchedule {
     }
 
     /**
-     * The store signalled a release while a lease of this manager holds the lock. The signal is probably late, so the
-     * request waits: sent at once, it would keep the lock from being handed over.
+     * A release signal has arrived although this manager holds the lock, so it is probably an old one. The queue delays its request,
+     * because a request in flight would prevent the next hand-over.
      */
     void signalledWhileHeldByThisManager(long now) {
         requestAfterSignal(now + engineSettings.handovers().pause().toNanos());

@@ -5,15 +5,15 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Notices that a queue has more calls than its lock can serve, and selects the calls that it postpones then. {@link WaitQueues} guards it.
+ * Notices that a queue has more calls than its lock can serve, and selects the calls to postpone. {@link WaitQueues} guards it.
  *
- * <p>Overtime is usually enough for a call whose turn comes at its deadline. It is not for a writer that must wait for readers, which would
- * leave and let further readers in, nor on a store whose answers take longer. In these cases a writer that has used half of its wait gives
- * way to one that has three quarters left.
+ * <p>Under overload, a call reaches the front when its wait is nearly over. It then gets overtime, which is usually enough for one
+ * request. Overtime is too short if the store is slow, or if a writer must wait for readers to finish. Every call at the front would
+ * then time out. So a writer that has used half of its wait moves behind one that has three quarters left.
  */
 final class Overload {
 
-    /** Fewer timeouts also happen in an ordinary queue. */
+    /** The queue counts as overloaded after this many timeouts during one wait. Fewer also happen without overload. */
     private static final int LEAST_TIMEOUTS = 4;
 
     private long grants;
@@ -22,7 +22,7 @@ final class Overload {
     private boolean isStoreSlow;
     private long lastSlowAnswer;
 
-    /** Set by each grant and each late answer, because a postponement passes the whole queue. */
+    /** Selecting the calls to postpone scans the queue, so it happens only once after each grant or late answer. */
     private boolean mayPostpone;
 
     void joined(Waiter waiter) {
@@ -56,7 +56,10 @@ final class Overload {
         lastSlowAnswer = now;
     }
 
-    /** The store counts as slow until it has been fast for a whole wait, because its answers vary. */
+    /**
+     * One fast answer does not show that a slow store has recovered. It counts as slow until no answer has been slow for the length of
+     * a wait.
+     */
     void answerWasFast(Waiter served, long now) {
         isStoreSlow &= now - lastSlowAnswer < served.waitNanos();
     }

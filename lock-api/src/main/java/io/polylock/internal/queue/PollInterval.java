@@ -18,7 +18,10 @@ final class PollInterval {
     /** Stores round a remaining TTL to milliseconds. */
     private static final long ROUNDING_NANOS = Duration.ofMillis(2).toNanos();
 
-    /** Together with the doubling, this leads to about four requests during each lease. */
+    /**
+     * Divides the interval when the holder's expiry has moved. The interval doubles after each request, so about four requests fall
+     * into each lease.
+     */
     private static final int DIVISOR = 16;
 
     private final EngineSettings.Polling polling;
@@ -41,7 +44,8 @@ final class PollInterval {
     void holderSeen(Duration ttl, long sentNanos, long answeredNanos) {
         long ttlNanos = Checks.saturatedNanos(ttl);
         if (ttlNanos == 0 || ttlNanos == Long.MAX_VALUE) {
-            return; // These values stay the same while time passes.
+            // These values do not count down, so they cannot show whether the expiry has moved.
+            return;
         }
         if (latestExpiry.isPresent() && sentNanos + ttlNanos - latestExpiry.getAsLong() > ROUNDING_NANOS) {
             interval = Durations.max(interval.dividedBy(DIVISOR), polling.first());

@@ -17,7 +17,7 @@ final class ReaderAdmission {
 
     private static final int CAUTIOUS_GROWTH = 2;
 
-    /** A request that is not granted starts the next round, which ends all admissions. */
+    /** An admission is valid for one round. Each request that is not granted increases this number, and so ends all admissions. */
     private int round = 1;
 
     private int admitted;
@@ -25,7 +25,8 @@ final class ReaderAdmission {
     private int growthPerGrant = ReadLeases.MAX_READERS;
 
     /**
-     * Takes the waiters in their order, and returns those that are admitted now. Passes no more waiters than a group can have.
+     * Admits readers from the front of the queue, up to the first writer or until the group would be full. Returns the newly admitted
+     * ones.
      *
      * @param ownReaders the members of the group that belong to this manager
      */
@@ -56,7 +57,10 @@ final class ReaderAdmission {
         waiter.askedInRound = round;
     }
 
-    /** A grant from before the last refusal does not show that the lock is open. */
+    /**
+     * A grant lets more readers ask. It is ignored if another request was refused after this one began, because the lock may be closed
+     * again.
+     */
     void granted(Waiter reader) {
         if (reader.askedInRound == round) {
             mostAdmitted = Math.min(ReadLeases.MAX_READERS, mostAdmitted + growthPerGrant);

@@ -24,7 +24,10 @@ public final class TimeoutReason {
     private boolean seenHeld;
     private Obstacle obstacle = Obstacle.OTHER_OWNER;
 
-    /** What an inspection has shown since the last release. It is more exact than an answer. */
+    /**
+     * The obstacle that an inspection has found since the last release. An inspection shows the holder's owner token, so it overrides
+     * the guess from an acquire request.
+     */
     private Optional<Obstacle> inspectedObstacle = Optional.empty();
 
     private Optional<Duration> freeIn = Optional.empty();
@@ -32,7 +35,10 @@ public final class TimeoutReason {
     private boolean inspected;
     private Optional<AttemptResult.Failed> failed = Optional.empty();
 
-    /** Takes the result of a request. One that was cut short does not replace a failure that says more about the store. */
+    /**
+     * Records the result of a request. A failure under a shortened timeout says little, so it does not replace an earlier, clear
+     * failure of the store.
+     */
     public void add(AttemptResult result) {
         if (result instanceof AttemptResult.Contended answer) {
             seenHeld = true;
@@ -55,7 +61,10 @@ public final class TimeoutReason {
         released();
     }
 
-    /** The lock is open to readers, so earlier answers do not explain why one still waits. A full group stays a likely cause. */
+    /**
+     * A reader has got the lock, so earlier refusals no longer explain a timeout and are forgotten. Only "the group is full" is kept,
+     * because that is likely to happen again.
+     */
     void readerGranted() {
         Obstacle before = obstacle;
         heldByThisManager();
@@ -122,7 +131,8 @@ public final class TimeoutReason {
         if (!waiter.slot().isRead() || !seenHeld) {
             return timeout;
         }
-        // In these two cases the time in the answer is not the TTL of a holder.
+        // If a group is full or a writer holds readers back, the store reports a time to retry and no TTL. The message
+        // leaves it out.
         LockTimeoutException ofGroup = new LockTimeoutException(name, waited, Optional.empty(), holderLabel);
         if (obstacle == Obstacle.READER_LIMIT) {
             return ofGroup.withReason("it had the limit of " + ReadLeases.MAX_READERS + " readers");
@@ -133,7 +143,7 @@ public final class TimeoutReason {
         return holderLabel.isPresent() ? timeout : timeout.withReason("a writer held it or waited for it");
     }
 
-    /** Names the queue of the manager if calls have got the lock while this one waited behind them. */
+    /** If earlier calls of this manager got the lock during the wait, adds their number to the message. */
     public static LockTimeoutException afterOwnCalls(LockTimeoutException timeout, long grantsAhead) {
         return grantsAhead == 0
                 ? timeout
@@ -141,7 +151,10 @@ public final class TimeoutReason {
                         "it went to earlier calls in the queue of this lock manager, " + grantsAhead + " in all");
     }
 
-    /** A lock that only the manager's own lost request may hold is not known to be taken. */
+    /**
+     * The holder may be an unanswered request of this manager. The call cannot say that another owner has the lock, so it fails with
+     * an unknown outcome.
+     */
     public static LockBackendException heldByOwnRequest(LockName name) {
         return new LockBackendException(
                 Outcome.UNKNOWN,

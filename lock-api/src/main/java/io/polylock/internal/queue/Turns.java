@@ -20,7 +20,10 @@ final class Turns {
     private static final long NOTIFIED_MANAGER_DEAD_NANOS =
             Duration.ofMillis(50).toNanos();
 
-    /** More than one, because a store that is polled learns only now and then that a manager waits. */
+    /**
+     * The manager assumes that it is alone after this many releases without a sign of others. One is not enough, because a store
+     * without signals sees a waiting manager only when that polls.
+     */
     private static final int RELEASES_UNTIL_ALONE = 4;
 
     private static final int USED_PAUSES_UNTIL_ALIVE = 3;

@@ -53,7 +53,10 @@ public final class WaitQueue {
         this.headSchedule = new HeadSchedule(engineSettings, turns, clock);
     }
 
-    /** A call that has waited for another lock passes younger calls, except those whose turn has begun or whose time is over. */
+    /**
+     * Adds a waiter by the start of its call. An {@code acquireAll} that has waited for another lock therefore passes younger calls.
+     * It stays behind those at the front that are already being served or are timing out.
+     */
     void add(Waiter waiter, long now) {
         if (waiters.higher(waiter) != null) {
             waiters.stream()
@@ -107,7 +110,10 @@ public final class WaitQueue {
         }
     }
 
-    /** The store signals the end of a group, but not a free place in a full one. A request in flight may find it full. */
+    /**
+     * A reader of this manager has ended. The first waiter asks at once if no signal will tell it: a writer without a subscription, or
+     * a reader that has found the group full or whose running request may find it so.
+     */
     void readerEnded(long now) {
         if (isWriterFirst() ? !headSchedule.hasSignals() : timeoutReason.isFull() || asking.isPresent()) {
             headSchedule.readerEnded(now);
@@ -121,7 +127,10 @@ public final class WaitQueue {
         return Duration.ofNanos(Math.min(remaining, HOLD_BACK_NANOS));
     }
 
-    /** A waiter is about to leave without the lock. A short wait that ends behind longer ones is no sign of overload. */
+    /**
+     * A waiter leaves without the lock. Its timeout counts as a sign of overload only if it was first or postponed, because a short
+     * wait also ends behind longer ones in a healthy queue.
+     */
     void givesUp(Waiter waiter, long now) {
         if (waiter.remainingNanos(now) <= 0 && (isFirst(waiter) || waiter.wasPostponed)) {
             overload.timedOut();
@@ -148,7 +157,8 @@ public final class WaitQueue {
         readers.remove(waiter);
         asking = asking.filter(other -> other != waiter);
         if (wasFirst && waiter.slot().isRead() && isWriterFirst()) {
-            headSchedule.requestNow(now); // the lock may be free, and closed only to readers
+            // The reader may have been held back from a free lock, which the writer can take.
+            headSchedule.requestNow(now);
         }
         return wasFirst ? first() : Optional.empty();
     }
@@ -157,7 +167,7 @@ public final class WaitQueue {
         return waiters.isEmpty() ? Optional.empty() : Optional.of(waiters.first());
     }
 
-    /** Leaves out the waiters whose deadline has passed, because they may already have decided to leave. */
+    /** Returns the first waiter whose deadline has not passed. Earlier ones may already have decided to leave. */
     private Optional<Waiter> firstInTime(long now) {
         return waiters.stream().filter(waiter -> waiter.remainingNanos(now) > 0).findFirst();
     }
@@ -220,8 +230,8 @@ public final class WaitQueue {
             return new WaitStep.Subscribe(this);
         }
         long untilNextRequest = headSchedule.nanosUntilNextRequest(now);
-        // In an overloaded queue some wait is always about to end, and its final check would take the turn of another
-        // manager.
+        // Under overload, some wait is always about to end. A last request for each would take the turns of other
+        // managers, so it is skipped.
         boolean needsFinalCheck = headSchedule.isHeldElsewhere()
                 && !waiter.finalCheckDone
                 && !(overload.affects(waiter) && waiters.size() > 1);
@@ -233,8 +243,8 @@ public final class WaitQueue {
     }
 
     /**
-     * Prepares the end of a wait without another planned request: reads the holder of the lock, and asks once more, because a
-     * signal may be late.
+     * The wait will end before the next planned request. The waiter reads the holder for its timeout message, and asks once more in
+     * case a signal is late.
      */
     private WaitStep finalCheck(Waiter waiter, long now) {
         if (headSchedule.awaitsOtherManager()) {
@@ -246,7 +256,10 @@ public final class WaitQueue {
         return timeoutReason.startInspection() ? new WaitStep.Inspect(this) : nextStep(waiter, now);
     }
 
-    /** The answer for an admitted reader does not decide when the queue asks again, because it may be older than the last one. */
+    /**
+     * Records a request without a grant. Only the first waiter's answer plans the next request, because the answers for admitted
+     * readers can arrive out of order.
+     */
     void notGranted(Waiter waiter, AttemptResult result, long now) {
         if (isAskingForAll(waiter)) {
             asking = Optional.empty();

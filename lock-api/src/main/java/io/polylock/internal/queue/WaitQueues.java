@@ -42,7 +42,10 @@ public final class WaitQueues {
     private final EngineSettings engineSettings;
     private final Overtime overtime;
 
-    /** The locks for which a notified manager has not asked recently. This outlasts their queues. */
+    /**
+     * The locks for which another manager was notified of a release but did not ask. The entries outlast the queues, so that a new
+     * queue does not pause for a dead manager again.
+     */
     private final RecentValues<Boolean> silentManagers;
 
     /** The locks that an {@code acquireAll} has missed even with overtime, and that this manager has not got since. */
@@ -51,7 +54,7 @@ public final class WaitQueues {
     @GuardedBy("this")
     private final Map<LockName, WaitQueue> queues = new HashMap<>();
 
-    /** Has no readers. The store signals the end of their group, as if another manager held the lock. */
+    /** The exclusive leases of this manager. Its read leases are kept apart, because a writer waits for them as for another manager. */
     @GuardedBy("this")
     private final Map<LockName, ActiveLease> ownLeases = new HashMap<>();
 
@@ -92,8 +95,8 @@ public final class WaitQueues {
             }
             queue.add(waiter, now());
             if (waiter.slot().isRead()) {
-                // Admits only this waiter, which runs next, because each other change admits the readers that it
-                // permits.
+                // Earlier readers were admitted as soon as possible, so this can admit only the new waiter. That runs
+                // next, and needs no wake-up.
                 List<Waiter> unused = admitReaders(queue);
             }
         }
@@ -109,7 +112,10 @@ public final class WaitQueues {
         return queue;
     }
 
-    /** Does nothing if the lease has ended in the meantime. Otherwise the queue would wait for the end of a lease that is over. */
+    /**
+     * Tells the queue that this manager holds the lock, if it still does. After a lease has ended, the queue would wait in vain for
+     * its end.
+     */
     private synchronized void markHeldByThisManager(WaitQueue queue) {
         if (ownLeases.containsKey(queue.name)) {
             queue.heldByThisManager(now());
@@ -352,7 +358,8 @@ public final class WaitQueues {
                 queue.headSchedule.signalled(now());
             }
             queue.timeoutReason.released();
-            // The timer removes the queue, because this is a thread of the backend.
+            // This runs on a thread of the backend, which must not close the subscription. So the timer removes the
+            // queue.
             boolean isUnused = queue.isEmpty()
                     && !isHeld
                     && queue.headSchedule.timeToStayEmpty().isZero();
@@ -391,14 +398,15 @@ public final class WaitQueues {
         return timeoutException(waiter, waiter.timeOfCall(now()));
     }
 
-    /** Creates the exception for a call on whose behalf a waiter waits. */
+    /** Creates the exception with a given time of waiting. A call for a permit needs that, because other waiters queue on its behalf. */
     public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
         String name = waiter.slot().lockName().value();
         ActiveLease ownLease = ownLeases.get(waiter.name());
         if (ownLease != null) {
             String label = ownLease.request().label();
             Duration remaining = ownLease.state().remaining();
-            // A healthy store also needs some time for a release.
+            // A lease that has only just ended is still being released. That is normal, so the message does not
+            // suggest a stuck release.
             LockTimeoutException timeout = ownLease.state().hasEndedWithin(overtime.longestNanos())
                     ? new LockTimeoutException(name, waited, Optional.empty(), Optional.of(label))
                     : LockTimeoutException.ofOwnLock(name, waited, remaining, label);

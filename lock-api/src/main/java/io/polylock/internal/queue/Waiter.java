@@ -26,7 +26,10 @@ public final class Waiter {
         LEFT
     }
 
-    /** Whether other locks have used most of the wait, and left too little of it to blame a store that does not answer. */
+    /**
+     * A wait starts late if earlier locks of its call have used most of the time. A missing answer then counts as a timeout, and not
+     * as a failure of the store.
+     */
     public enum Start {
         IN_TIME,
         LATE
@@ -52,7 +55,10 @@ public final class Waiter {
                     Recipient.startedAt(startNanos), Optional.empty(), leastFirstTimeLimit, Duration.ZERO, start);
         }
 
-        /** The wait for a permit follows a search, which has shown whether the store answers. */
+        /**
+         * The origin of a waiter that queues on behalf of calls for a permit. It starts late, because their search has already shown
+         * whether the store answers.
+         */
         public static Origin onBehalfOf(Recipient recipient, Optional<AttemptResult> lastResult) {
             return new Origin(recipient, lastResult, Duration.ZERO, Duration.ZERO, Start.LATE);
         }
@@ -85,20 +91,20 @@ public final class Waiter {
     /** The round in which {@link ReaderAdmission} has admitted this reader; 0 if it has not. */
     int admittedInRound;
 
-    /** The round of its last request. */
+    /** The round of {@link ReaderAdmission} in which this waiter sent its last request. */
     int askedInRound;
 
     /** The grants of the queue before this waiter joined it. */
     long earlierGrants;
 
-    /** The same for its timeouts. */
+    /** The timeouts of the queue before this waiter joined it. */
     long earlierTimeouts;
 
     boolean wasPostponed;
     boolean isAskingAsAdmitted;
     boolean finalCheckDone;
     Optional<LeaseHandle> handedOver = Optional.empty();
-    /** The start of the call, unless the waiter was moved behind another. */
+    /** The time by which the queue sorts: the start of the call, or the rank of the waiter behind which this one was moved. */
     private long rankNanos;
 
     private long number = LAST_NUMBER.incrementAndGet();
@@ -121,7 +127,10 @@ public final class Waiter {
         this.rankNanos = startNanos - origin.timeBefore().toNanos();
     }
 
-    /** Changes the place of this waiter in the {@link #ORDER}, so it must not be in a queue. */
+    /**
+     * Moves this waiter behind another in the {@link #ORDER}. It must be outside the queue meanwhile, because a sorted set does not
+     * notice the change.
+     */
     void stayBehind(Waiter other) {
         if (ORDER.compare(this, other) < 0) {
             rankNanos = other.rankNanos;
@@ -173,7 +182,7 @@ public final class Waiter {
         return remainingNanos(nowNanos) + overtimeNanos;
     }
 
-    /** The turn of the call has come, and a request for it starts now. */
+    /** A request or hand-over for this call starts now. If the deadline is near, the call gets overtime to wait for the answer. */
     void allow(Overtime overtime, long nowNanos) {
         overtimeNanos = overtime.nanosAfterDeadline(waitNanos, remainingNanos(nowNanos));
     }

@@ -33,7 +33,7 @@ final class Doubts {
         this.isStalled = new ExpiringFlag(clock);
     }
 
-    /** Ignores a statement that was sent to a former primary. */
+    /** Records an unanswered statement. One from before this primary was chosen went to another host, and is ignored. */
     synchronized void add(long sentNanos) {
         if (sentNanos - chosenNanos > 0) {
             if (!isStalled.isSet()) {
@@ -45,7 +45,7 @@ final class Doubts {
         }
     }
 
-    /** Whether one was added since {@link #markHandled}. */
+    /** Whether a statement has stayed unanswered since {@link #markHandled}. */
     synchronized boolean hasNew() {
         return isNew;
     }
@@ -54,7 +54,7 @@ final class Doubts {
         isNew = false;
     }
 
-    /** Whether they have been added for seconds, until recently. */
+    /** Whether statements have stayed unanswered over several seconds, and the last one only recently. */
     synchronized boolean showStall() {
         return hasLasted && isStalled.isSet();
     }

@@ -26,7 +26,10 @@ public final class HostList {
 
     private HostList() {}
 
-    /** False also for a mode or a wrapping driver, which may find further hosts by itself. */
+    /**
+     * Returns true if the URL certainly leads to one host. With a failover mode or a wrapping driver it returns false, because those
+     * may find further hosts.
+     */
     public static boolean isOneHost(String url) {
         return ONE.matcher(url).matches();
     }
@@ -53,7 +56,8 @@ public final class HostList {
         properties.forEach((name, value) -> add.accept(
                 name.toString(),
                 name + "=" + URLEncoder.encode(value.toString(), UTF_8).replace("+", "%20")));
-        // A pool tolerates slow logins, so they get as long as the backend waits for any host.
+        // The application's pool may work with slow logins, so its copy gets the longest timeout that the backend
+        // allows a host.
         if (place.startsWith("jdbc:postgresql:")) {
             options.putIfAbsent("loginTimeout", "loginTimeout=" + Hosts.SURVEY_TIME.toSeconds());
         } else {

@@ -31,7 +31,10 @@ public record Hosts(Map<String, SqlSupplier<Connection>> connectors, Node.Reader
 
     static final Duration SURVEY_TIME = Duration.ofSeconds(5);
 
-    /** The time for the other hosts after a primary has answered. A silent host must leave time for the request. */
+    /**
+     * Once a primary has answered, the other hosts get only this time. A silent host would otherwise use up the timeout of the waiting
+     * request.
+     */
     private static final Duration AFTER_PRIMARY = Duration.ofSeconds(1);
 
     /** A new connection, and the server that it has reached. */

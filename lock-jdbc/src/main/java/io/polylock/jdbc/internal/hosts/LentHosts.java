@@ -33,7 +33,10 @@ public final class LentHosts {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
-    /** Such a server is almost always a former primary, so an operator gets time to stop it. A major upgrade resets the timeline too. */
+    /**
+     * The wait before the locks follow the data source to a PostgreSQL server with an earlier timeline. That is almost always a former
+     * primary, so an operator gets time to stop it. The wait is finite, because a major upgrade also resets the timeline.
+     */
     private static final Duration WAIT_FOR_EARLIER_TIMELINE = Duration.ofMinutes(5);
 
     /** What a host has reported, and when. */
@@ -44,7 +47,10 @@ public final class LentHosts {
     /** The last accepted answer of each session. */
     private final Map<Object, Server> trusted = Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** What the other hosts were when the locks left them, when they were last read-only, or else when they were first rejected. */
+    /**
+     * The last significant state of each host other than the primary: when the locks left it, when it was read-only, or when it was
+     * first rejected. A later answer is compared with it, to tell a promotion from a restart.
+     */
     @GuardedBy("this")
     private final Map<String, Node> others = new HashMap<>();
 
@@ -55,11 +61,14 @@ public final class LentHosts {
     @GuardedBy("this")
     private Optional<Server> rejected = Optional.empty();
 
-    /** The hosts that were rejected between two connections to the writable primary. */
+    /** The hosts that were writable while the primary was writable before and after. They may lack its locks. */
     @GuardedBy("this")
     private final Set<String> writableBesidePrimary = new HashSet<>();
 
-    /** One of these that has not restarted either, so that other managers may use it. */
+    /**
+     * A host that has stayed writable beside the primary without a restart. Other managers may keep their locks there, so nothing is
+     * granted.
+     */
     @GuardedBy("this")
     private Optional<Server> secondPrimary = Optional.empty();
 
@@ -128,7 +137,8 @@ public final class LentHosts {
         if (lent.host.equals(current.host)) {
             return lent.node.cluster().isPresent() || current.node.cluster().isEmpty();
         }
-        // A node that keeps a membership which the primary does not have belongs to another part of a split cluster.
+        // If the primary's view of the cluster has changed and this node still has its old one, the cluster is split
+        // between them.
         String membership = lent.node.membership();
         boolean isSplitOff = !membership.equals(current.node.membership())
                 && membership.equals(
@@ -172,8 +182,9 @@ public final class LentHosts {
         if (last != null) {
             return last.role() == Role.FOLLOWER && last.hasSameStartAs(lent.node);
         }
-        // A driver hides a replica, so without timelines each ordinary failover leads to an unknown host.
-        // With them, a later start may be that of the primary itself, behind another proxy.
+        // The host was never seen before. MySQL has no timelines, and its drivers lend no replica, so that is how a
+        // normal failover looks. On PostgreSQL the timeline is equal here, and a later start may be that of the
+        // restarted primary behind another proxy.
         return lent.node.timeline() == 0 || lent.node.startSeconds() > current.node.startSeconds();
     }
 
@@ -199,7 +210,10 @@ public final class LentHosts {
         }
     }
 
-    /** Ignores an old reading, because the clock may have been corrected since. */
+    /**
+     * Throws if the clocks of two nodes of a cluster differ. An old reading is not compared, because the clock may have been corrected
+     * since.
+     */
     private void requireEqualClocks(Server lent, Server current) throws SQLException {
         if (!lent.host.equals(current.host) && lent.node.cluster().isPresent() && !isOlder(current, CHECK_INTERVAL)) {
             SinglePrimary.requireClockNotAhead(lent.host, lent.node, current.host, current.node);

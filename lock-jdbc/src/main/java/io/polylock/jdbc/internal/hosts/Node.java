@@ -38,7 +38,7 @@ public record Node(
 
     public enum Commits {
         ALONE,
-        /** They stall when the replica is promoted. */
+        /** Commits wait for a replica, so they stall when that replica is promoted. */
         WITH_REPLICA
     }
 
@@ -64,7 +64,7 @@ public record Node(
         }
     }
 
-    /** A server that does not tell who it is. */
+    /** Describes a server that does not report its identity. */
     public static Node unknown(Role role, long timeline) {
         return new Node(role, Commits.ALONE, "timeline " + timeline, Optional.empty(), "", 0, timeline, Clock.UNKNOWN);
     }

@@ -60,12 +60,18 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         this.doubts = new Doubts(hosts.threads().clock());
     }
 
-    /** A separate method, because the pool is created after this object. */
+    /**
+     * Sets the step that closes the pool's connections after a change of the primary. The constructor cannot take it, because the pool
+     * is created later.
+     */
     public void onMove(Runnable eviction) {
         evictConnections = eviction;
     }
 
-    /** Without a primary, returns a connection to a follower, whose errors tell the cause. */
+    /**
+     * Opens a connection to the primary. If no host is writable, it connects to a follower, so that the caller gets that server's own
+     * error.
+     */
     @Override
     public synchronized Connection get() throws SQLException {
         if (primary.isEmpty()) {
@@ -123,7 +129,8 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
     /** Returns true if the primary has changed. A primary that is missing in the survey is unreachable. */
     private synchronized boolean decide(Succession current, Survey survey) throws SQLException {
         if (!survey.nodes().containsKey(current.host()) && current.hasSeenTwoWritable()) {
-            // the other managers stay while the primary works, so one lost attempt to connect must not move this one
+            // Another host is writable too, and the other managers stay on the primary while it works. One failed
+            // connection must not separate this manager from them, so it asks again.
             survey.nodes().putAll(hosts.survey(List.of(current.host())).nodes());
         }
         boolean hasFailed = !survey.nodes().containsKey(current.host())

@@ -25,7 +25,7 @@ import java.util.Set;
  */
 final class Succession {
 
-    /** The wait before a move to a host that may lack the locks. */
+    /** The default TTL. The manager waits this long before it moves to a host that may lack the locks, so that their leases have ended. */
     static final Duration USUAL_TTL = Duration.ofSeconds(30);
 
     private final String host;
@@ -48,14 +48,17 @@ final class Succession {
     @GuardedBy("this")
     private Node primary;
 
-    /** The primary when it was last known to be the only writable server. */
+    /**
+     * The state of the primary when it was last the only writable server. A different start time now shows that it has restarted
+     * since.
+     */
     @GuardedBy("this")
     private Node onlyWritable;
 
     /** Set while leases of the primary may still run. A host that was writable beside it may lack them, and cannot succeed it yet. */
     private final ExpiringFlag hasLeases;
 
-    /** The primary when the other hosts were last asked. */
+    /** The state of the primary at the last survey of the other hosts. */
     @GuardedBy("this")
     private Node compared;
 
@@ -106,7 +109,10 @@ final class Succession {
         return !isCluster() && !primary.hasSameStartAs(onlyWritable);
     }
 
-    /** Whether a new connection must wait for the other hosts. That happens once after a restart, also if one of them is off. */
+    /**
+     * Whether the other hosts must be asked before a new connection is used. After a restart of the primary, one of them may have been
+     * promoted. One survey is enough, even if a host was off, unless it has found such a promotion.
+     */
     synchronized boolean needsSurvey() {
         return hasRestarted() && (promotedDuringRestart.isPresent() || !primary.hasSameStartAs(compared));
     }

@@ -57,7 +57,10 @@ final class AbandonedStatements {
      */
     record Statement(Optional<Long> session, long earliestNanos, long latestNanos) {
 
-        /** Compares the times too, because the session may be unknown, or another server may have one with the same number. */
+        /**
+         * Returns whether a statement on the server may be this one. Their ages must match too, because the session may be unknown, or
+         * another server may use the same number.
+         */
         boolean mayBe(RunningStatement running, long askedNanos, long answeredNanos) {
             return session.orElse(running.session()) == running.session()
                     && running.mostAge().toNanos() >= askedNanos - latestNanos
@@ -94,7 +97,10 @@ final class AbandonedStatements {
         return stalled.size();
     }
 
-    /** Checks for a statement that holds no permit here, unless a stall is known. */
+    /**
+     * Starts a check for a statement that is overdue but not abandoned, so that a stall is noticed early. Does nothing during a known
+     * stall.
+     */
     void addOverdue(long sentNanos) {
         if (stalled.isEmpty()) {
             add(new Statement(Optional.empty(), sentNanos, threads.clock().nanoTime()), () -> {});
@@ -122,7 +128,8 @@ final class AbandonedStatements {
             stalled = checkInTime(all);
             stalled.forEach(kept -> choice.current().onNoAnswer().accept(kept.statement.earliestNanos));
             if (wasStalled && stalled.isEmpty()) {
-                // the check may have reached a new primary, and the other connections have not
+                // The stall may have ended because the check has reached a new primary. The pool's connections still
+                // lead to the old one.
                 choice.current().pool().replaceConnections();
             }
         } catch (RuntimeException e) {
@@ -137,7 +144,10 @@ final class AbandonedStatements {
         }
     }
 
-    /** Uses another thread, because an application's data source may block for ever. */
+    /**
+     * Returns the statements that still run. The query runs on another thread, because an application's data source may block for
+     * ever.
+     */
     private List<Kept> checkInTime(List<Kept> statements) {
         if (checks.get() >= MOST_CHECKS) {
             throw new IllegalStateException("the data source has returned no connection for the earlier checks");

@@ -28,7 +28,10 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ConnectionChoice {
 
-    /** Generous, because a driver takes a timeout for a dead host, and then keeps the application away from it. */
+    /**
+     * The timeout on a connection of the application's pool. It is long, because after a timeout the driver marks the host as dead,
+     * also for the application.
+     */
     private static final Duration COMPARISON_TIME_LIMIT = Duration.ofSeconds(30);
 
     private static final Duration WAIT_FOR_COMPARISON = Duration.ofSeconds(2);
@@ -65,7 +68,10 @@ final class ConnectionChoice {
                 .orElse(given);
     }
 
-    /** The source of the next connection, after any change of the application's pool. */
+    /**
+     * Returns the source of the next connection. If the application has reconfigured its pool, the copy first adopts the change or is
+     * closed.
+     */
     ConnectionSource next() {
         if (copy.filter(PoolCopy::isOutdated).isPresent()) {
             close();
@@ -75,7 +81,10 @@ final class ConnectionChoice {
         return current();
     }
 
-    /** Runs at the first request, because the application may configure its pool until then. */
+    /**
+     * Copies the application's pool if it needs a copy. That waits for the first request, because the application may configure its
+     * pool until then.
+     */
     private synchronized void open() {
         if (!isOpened) {
             copy = PoolCopy.of(given);
@@ -136,7 +145,10 @@ final class ConnectionChoice {
 
         private Optional<Deadline> end = Optional.empty();
 
-        /** Whether the operation borrows another connection after one to a wrong host. Between two searches the pool keeps that one. */
+        /**
+         * A connection has led to a wrong host. Returns whether the operation closes it and borrows another. While searches are
+         * paused, the operation fails and the pool keeps the connection.
+         */
         boolean continuesAfter(BorrowedConnection outdated, PendingOperation<?> pending) {
             end = end.or(() -> primarySearch.start(pending.deadline()));
             if (end.isEmpty()) {
@@ -168,7 +180,10 @@ final class ConnectionChoice {
         return primaryOfCopy.isEmpty() && copy.isPresent();
     }
 
-    /** Uses another thread, because the application's pool may block for long. */
+    /**
+     * Starts to test whether the application's pool reaches the primary although its copy does not. The test has its own thread,
+     * because that pool may block for long.
+     */
     private synchronized CompletableFuture<Boolean> startComparison() {
         if (comparison.isDone()) {
             CompletableFuture<Boolean> ended = new CompletableFuture<>();

@@ -82,7 +82,8 @@ final class ConnectionTemplate {
         BorrowedConnection borrowed = idle.get().borrowed;
         Optional<T> result;
         try {
-            // the timeout of the socket limits each wait for data, and an operation may need several
+            // The socket's timeout applies to each read, and an operation may read several times. So a timer enforces
+            // the deadline.
             Optional<Scheduled> timeout =
                     threads.atDeadline(pending.deadline().plus(OperationExecutor.ANSWER_GRACE), () -> abort(pending));
             try {
@@ -194,8 +195,8 @@ final class ConnectionTemplate {
     }
 
     /**
-     * The pool of this backend fails as late as its validation only if an idle connection did not answer. A firewall has then probably
-     * dropped the others too, and validating each would take longer than a request may.
+     * Borrows a connection. If the backend's pool fails only after its validation timeout, an idle connection was silent. A firewall
+     * has then probably dropped the others too, so all are replaced at once; validating each would take too long.
      */
     private Loan borrowOnce(ConnectionSource source) throws SQLException {
         PoolState pool = source.pool();
@@ -218,7 +219,10 @@ final class ConnectionTemplate {
         }
     }
 
-    /** Looks a second time, because after a pause of the JVM the timer may run before a healthy pool has returned. */
+    /**
+     * Replaces the pool's connections if it still has not lent one a moment later. After a pause of the JVM, the timer may fire before
+     * a healthy pool has had time to return.
+     */
     private void replaceSilentConnectionsUnless(AtomicBoolean returned) {
         threads.after(SECOND_LOOK, () -> {
             if (!returned.get()) {

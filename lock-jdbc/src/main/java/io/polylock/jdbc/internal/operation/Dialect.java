@@ -26,7 +26,10 @@ public interface Dialect {
     /** Sends a request that changes nothing. */
     void ping(Connection connection) throws SQLException;
 
-    /** The request that ends the statement of a connection after that was closed. Empty if the dialect ends its statements before. */
+    /**
+     * Returns a request that cancels the running statement of a connection, also after the connection is closed. Empty if the
+     * dialect's statements end by a timeout on the server.
+     */
     default Optional<SqlAction> cancellation(Connection connection) throws SQLException {
         return Optional.empty();
     }

@@ -15,7 +15,7 @@ public interface DialectSource {
     /** Selects the dialect unless it is known. Sends no request. */
     Dialect of(Connection connection) throws SQLException;
 
-    /** They change when the product becomes known. */
+    /** Returns the factory of error messages. It is replaced when the database product becomes known. */
     SqlErrors errors();
 
     /** The largest number of requests in a shared statement. Before the first connection it suits each product. */

@@ -33,10 +33,16 @@ import java.util.function.Supplier;
  */
 public final class OperationExecutor implements AutoCloseable {
 
-    /** The part of its time that an operation keeps for its statement. */
+    /**
+     * An operation stops waiting for a connection when one of this many parts of its time is left, so that its statement can still
+     * finish.
+     */
     private static final int STATEMENT_PARTS = 8;
 
-    /** Time after the deadline for an answer that has just arrived, and for the timeout of the socket, which reports more. */
+    /**
+     * The caller waits this long beyond the deadline. An answer may just have arrived, and otherwise the socket's own timeout gives a
+     * more exact error.
+     */
     static final Duration ANSWER_GRACE = Duration.ofMillis(50);
 
     /** An attempt to take a permit. */
@@ -102,7 +108,10 @@ public final class OperationExecutor implements AutoCloseable {
         return run(deadline, operation, abandoned.permit(permits::release, acquireLimiter::leave));
     }
 
-    /** While commits wait for a replica, the undos of failed requests would occupy the permits that keep the leases alive. */
+    /**
+     * Runs a release. During a stall it may not use the reserved connections, because the many releases of failed acquire requests
+     * would leave none for renewals.
+     */
     public <T> T runRelease(Deadline deadline, Operation<T> operation) {
         return abandoned.stalled() > 0 ? runOnUnreservedConnection(deadline, operation) : run(deadline, operation);
     }
@@ -162,7 +171,10 @@ public final class OperationExecutor implements AutoCloseable {
         return runOnWorker(new PendingOperation<>(operation, deadline, permit));
     }
 
-    /** Looks for a new primary as after an abandoned statement, although this one still waits for its answer. */
+    /**
+     * Reports a statement that is overdue but still waiting. The backend then checks for a stall and a new primary, as it does for an
+     * abandoned one.
+     */
     public void reportOverdue(long sentNanos) {
         abandoned.addOverdue(sentNanos);
     }
@@ -228,7 +240,8 @@ public final class OperationExecutor implements AutoCloseable {
     private <T> T await(PendingOperation<T> pending, Future<T> result) {
         boolean interrupted = false;
         try {
-            // at half time the cause is looked for, so that it is known at the deadline
+            // If the operation has no connection after half of its time, a diagnosis starts, so that the error at the
+            // deadline can name the cause.
             long nanos = pending.deadline().remainingNanos() / 2;
             boolean halfTime = true;
             while (true) {

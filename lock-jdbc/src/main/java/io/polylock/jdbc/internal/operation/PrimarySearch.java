@@ -44,7 +44,10 @@ final class PrimarySearch {
         return Optional.of(ofOperation.share(2, Duration.ZERO).within(LENGTH));
     }
 
-    /** Ends the pause, because the remaining connections to the former primary are of no use. */
+    /**
+     * A search has found the primary. The next one may start at once, because the pool's other connections to the former primary are
+     * useless.
+     */
     synchronized void found() {
         pause = FIRST_PAUSE;
         isPaused.setFor(Duration.ZERO);

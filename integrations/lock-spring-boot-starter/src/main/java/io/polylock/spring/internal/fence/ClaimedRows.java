@@ -33,7 +33,7 @@ final class ClaimedRows {
     void add(Claim claim, List<Lease> leases, Connection connection) {
         Predicate<Claim> isOpen = askedOnce(connection);
         for (Lease lease : leases) {
-            // An earlier claim outlasts more rollbacks to savepoints.
+            // A rollback to a savepoint undoes later claims first, so the earliest claim that is still open is kept.
             own.merge(lease.lockName(), claim, (earlier, later) -> isOpen.test(earlier) ? earlier : later);
             if (!claim.isConfirmed()) {
                 unconfirmed.put(lease.lockName(), claim);
@@ -68,7 +68,7 @@ final class ClaimedRows {
         return lent.containsKey(lockName);
     }
 
-    /** Leaves out those that have ended. */
+    /** Returns the leases whose rows an inner transaction has borrowed, if they are still held. */
     List<Lease> lentLeases() {
         return lent.values().stream().filter(Lease::isHeld).toList();
     }
@@ -82,7 +82,7 @@ final class ClaimedRows {
     void requireLenders(Connection connection) {
         borrowed.forEach((claim, lease) -> {
             if (!claim.covers(connection)) {
-                // Spring would not roll back after a TransactionException.
+                // This is no TransactionException, because Spring would not roll back after one.
                 throw new LockBackendException(
                         Outcome.NOT_APPLIED,
                         "the transaction is rolled back, because the database has ended that of its"

@@ -19,7 +19,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
 record FenceEvents(AbstractPlatformTransactionManager manager, FencedDatabase database)
         implements TransactionExecutionListener {
 
-    /** The losses that have aborted transactions. Spring swallows the exceptions of the callback that finds them. */
+    /**
+     * The lost lease of each aborted transaction. Spring swallows exceptions of the callback that finds it, so {@link #afterRollback}
+     * throws it later.
+     */
     private static final Map<TransactionExecution, LeaseLostException> ABORTED =
             Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -36,7 +39,8 @@ record FenceEvents(AbstractPlatformTransactionManager manager, FencedDatabase da
         }
         OpenTransaction.of(transaction).ifPresent(open -> {
             if (!open.isReadOnly()) {
-                database.prepare(); // The transaction holds no connection yet.
+                // This borrows a connection, so it runs before the transaction holds one.
+                database.prepare();
             }
             open.setClaims(new FencedTransaction(database, open, lost -> ABORTED.put(transaction, lost)));
         });
@@ -45,7 +49,8 @@ record FenceEvents(AbstractPlatformTransactionManager manager, FencedDatabase da
     @Override
     public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
         try {
-            fenced(transaction).ifPresent(FencedTransaction::begin); // empty after a failure
+            // If the begin has failed, there is no such transaction.
+            fenced(transaction).ifPresent(FencedTransaction::begin);
         } catch (RuntimeException | Error refusal) {
             abort((DefaultTransactionStatus) transaction, refusal);
             throw refusal;
@@ -53,8 +58,8 @@ record FenceEvents(AbstractPlatformTransactionManager manager, FencedDatabase da
     }
 
     /**
-     * After an exception of a listener, Spring resumes the suspended transaction but does not end the new one. A rollback would resume it
-     * too, so it gets a copy of the status that has suspended nothing.
+     * Rolls back a transaction whose first claim has failed, because Spring would leave it open. Spring does resume the suspended
+     * outer transaction. To prevent a second resume, the rollback gets a copy of the status without it.
      */
     private void abort(DefaultTransactionStatus status, Throwable refusal) {
         try {

@@ -24,7 +24,7 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** A running blocking call with a fenced lease. Says what the fence does not cover of it. */
+/** A running blocking call with a fenced lease. Warns if the fence does not cover all of its work. */
 final class FencedCall {
 
     /** The innermost first. */
@@ -115,7 +115,10 @@ final class FencedCall {
         innermost().ifPresent(fenced -> fenced.join(FencedTransaction.writable()));
     }
 
-    /** Entities that the method has loaded through open-in-view before its first claim may lack the commit of an earlier holder. */
+    /**
+     * The method has loaded entities through open-in-view before its first transaction. An earlier holder may have committed since, so
+     * this claims the rows and then refreshes the entities.
+     */
     static void refreshUnclaimedEntities(FencedDatabase database) {
         if (SpringTransactions.HAS_JPA && FencedTransaction.writable().isEmpty()) {
             OF_THREAD.get().stream()
@@ -147,7 +150,10 @@ final class FencedCall {
         }
     }
 
-    /** Records a read-only transaction, after which another holder can commit before the call claims its rows. */
+    /**
+     * Records that the running calls have read in a read-only transaction. That claims no row, so another holder can commit before
+     * they write, and the write causes a warning.
+     */
     static void readWithoutRows() {
         OF_THREAD.get().forEach(fenced -> fenced.hasReadWithoutRows = true);
     }
@@ -177,7 +183,8 @@ final class FencedCall {
     }
 
     private void end() {
-        // A method outside a transaction may have gone on, or stopped early, after a loss that it could see.
+        // A method that is not itself the transaction may have seen the loss and skipped later steps. Its commit does
+        // not prove that the work is complete, so the loss is still thrown.
         boolean isCutShort =
                 claimed == HeldLocks.Claimed.COMMITTED && ranOutsideTransaction && !leases().allMatch(Lease::isHeld);
         locks.forEach(several -> several.setClaimed(isCutShort ? HeldLocks.Claimed.NOTHING : claimed));

@@ -52,7 +52,10 @@ final class FencedDatabase {
         return isLazy;
     }
 
-    /** Asks until the answer is no: once for a plain pool, and otherwise for each physical connection, because it may lead to a replica. */
+    /**
+     * Returns whether the connection can only read. A "no" is remembered for the whole of a plain pool. Other data sources may route
+     * to a replica, so there it is remembered for each physical connection.
+     */
     boolean isReadOnly(Connection connection) throws SQLException {
         Object target = LazyConnections.isPlainPool(dataSource)
                 ? dataSource
@@ -63,7 +66,10 @@ final class FencedDatabase {
         return !writable.contains(target);
     }
 
-    /** Lets no earlier holder commit any more. The transaction of the method reports a failure of the database. */
+    /**
+     * Claims the rows and commits at once, so that the fence refuses all earlier holders from now on. A failure of the database is
+     * only logged, because the method's own transaction will meet it too.
+     */
     void excludeEarlierHolders(Connection idle, Duration wait, List<Lease> leases) {
         try {
             if (Fence.supports(idle) && !isReadOnly(idle)) {
@@ -74,7 +80,10 @@ final class FencedDatabase {
         }
     }
 
-    /** Changes the rows after a rollback, so that the fence refuses the snapshots that lack the commit of an inner transaction. */
+    /**
+     * An inner transaction may have committed under a claim that is now rolled back. This claims the rows again, so that the fence
+     * still refuses snapshots from before that commit.
+     */
     void claimAgain(Optional<Connection> idle, List<Lease> leases) {
         try {
             if (idle.isPresent()) {
@@ -105,7 +114,7 @@ final class FencedDatabase {
         }
     }
 
-    /** Creates the table if the application wants that, until the database has answered once. */
+    /** Creates the table if {@code polylock.create-table} is set. While the database is unreachable, each call tries again. */
     void prepare() {
         try {
             if (!isPrepared && beans.getBean(PolylockProperties.class).createTable()) {

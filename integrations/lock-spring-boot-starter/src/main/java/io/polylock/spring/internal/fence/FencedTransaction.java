@@ -41,7 +41,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
     private final OpenTransaction open;
     private final Consumer<LeaseLostException> onAbort;
 
-    /** Asks once, because the driver may send a query for the isolation level. */
+    /** Whether the isolation level keeps a snapshot. The answer is cached, because the driver may send a query for it. */
     private final Supplier<Boolean> mayHaveSnapshot =
             SingletonSupplier.of(() -> canClaim() && Snapshots.isKeptBy(connection()));
 
@@ -49,7 +49,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
     private final boolean continuesSnapshot =
             SpringTransactions.jpaConnections().anyMatch(FencedTransaction::lacksAutoCommit);
 
-    /** No rollback to a savepoint can undo the claims of these leases. Each call repeats the other ones. */
+    /**
+     * The leases that were claimed by the first statement. Later claims can be undone by a rollback to a savepoint, so each locked
+     * call repeats them.
+     */
     private final Set<Lease> claimedAtBegin = new HashSet<>();
 
     private final ClaimedRows rows = new ClaimedRows();
@@ -65,7 +68,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
     /** Empty before the begin, after the commit or rollback, and if the dialect of JPA does not show its connection. */
     private Optional<ConnectionHolder> holder = Optional.empty();
 
-    /** Runs before the begin. */
+    /** Must be created before the transaction begins, while the connections of open-in-view still show their own auto-commit mode. */
     FencedTransaction(FencedDatabase database, OpenTransaction open, Consumer<LeaseLostException> onAbort) {
         this.onAbort = onAbort;
         this.database = database;
@@ -82,7 +85,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
         return withConnection(OpenTransaction.writable());
     }
 
-    /** Includes the suspended ones. */
+    /** Returns the transactions that began before this one on its thread, including suspended ones. */
     private List<FencedTransaction> outer() {
         return withConnection(
                 OpenTransaction.all().stream().takeWhile(each -> each != open).toList());
@@ -112,7 +115,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
         }
     }
 
-    /** Claims in a transaction that may have a snapshot. Unless that is known, the comparison waits for the commit. */
+    /**
+     * Claims the rows in a transaction that began before the lock. If it has certainly read, its snapshot is compared with the rows
+     * now. Otherwise that waits for the commit, because on MySQL the comparison itself would take a snapshot.
+     */
     void join(LockedCall call, List<Lease> leases) {
         List<Lease> missing =
                 leases.stream().filter(lease -> !claimedAtBegin.contains(lease)).toList();
@@ -138,7 +144,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
         }
     }
 
-    /** A suspended transaction does not count, because it has held its rows since before this one began. */
+    /**
+     * Returns whether this transaction borrows a row from another one in which the caller can still write. A suspended one does not
+     * count: it claimed before this one began, so this snapshot cannot be stale.
+     */
     private boolean isLentByWritableCaller(List<Lease> leases) {
         return writable().stream()
                 .filter(each -> each != this)
@@ -149,7 +158,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
         Claim make(Connection connection, Duration wait, List<Lease> leases);
     }
 
-    /** Looks only once, because the session may have many entities. Those of open-in-view may be older than the transaction. */
+    /**
+     * Returns true if loaded entities prove that this transaction has read. Entities of open-in-view prove nothing, because they may
+     * be older. Only the first call looks, because a session may be large.
+     */
     private boolean hasRead() {
         boolean isFirst = !hasLookedForReads;
         hasLookedForReads = true;
@@ -178,7 +190,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
         }
     }
 
-    /** After a failure the transaction cannot commit, even if the application catches that. */
+    /**
+     * Runs a step of a claim, and remembers its failure. The commit throws it again, so the transaction stores nothing even if the
+     * application catches the exception.
+     */
     private void orRefuse(Runnable step) {
         try {
             step.run();
@@ -197,7 +212,8 @@ final class FencedTransaction implements OpenTransaction.Claims {
             List<Lease> own = new ArrayList<>(leases);
             for (FencedTransaction lender : outer()) {
                 if (own.removeAll(rows.borrow(lender.rows, own, connection()))) {
-                    // A refusal after the commit of this transaction would make a retry repeat its work.
+                    // The outer snapshot is checked now. If it were refused after this inner transaction has
+                    // committed, a retry would repeat that work.
                     lender.orRefuse(lender.rows::confirm);
                 }
             }
@@ -217,7 +233,7 @@ final class FencedTransaction implements OpenTransaction.Claims {
         boolean ask(Connection connection) throws SQLException;
     }
 
-    /** A failure counts as yes, so that the next step reports it. */
+    /** Asks about the connection. If it is broken, the answer is yes, so that the claim is tried and reports the error. */
     private boolean ask(Question question) {
         try {
             return question.ask(connection());
@@ -274,7 +290,10 @@ final class FencedTransaction implements OpenTransaction.Claims {
         }
     }
 
-    /** Finds the loss for the caller, and takes the aborted connection away from open-in-view, which would use it for a retry. */
+    /**
+     * The fence has aborted the connection after a lost lease. This passes the loss on for the caller, and makes open-in-view drop the
+     * connection, so that a retry gets a new one.
+     */
     private void afterAbort() {
         FencedCall.transactionEnded(HeldLocks.Claimed.NOTHING);
         try {

@@ -11,7 +11,10 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
-/** Shows the statements on a lazy data source. A method may select its tenant before the first one, so a claim must not come earlier. */
+/**
+ * Calls the fence before each statement on a lazy data source. A method may select its tenant before its first statement, so an
+ * earlier claim would connect to the wrong database.
+ */
 final class LazyConnections {
 
     private LazyConnections() {}
