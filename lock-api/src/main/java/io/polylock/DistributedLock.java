@@ -287,7 +287,7 @@ public final class DistributedLock {
      * at once when it is cancelled, so work that cannot stop at once needs a stage that ignores the cancellation, such
      * as {@link CompletableFuture#minimalCompletionStage()}. The release runs on a thread of the manager, so it does not
      * block the thread that completes the stage. If a slow store keeps those threads busy
-     * for the time limit of a request, the future completes before the release.
+     * for the timeout of a request, the future completes before the release.
      *
      * <p>Completing the future in another way, for example by {@code orTimeout}, also ends the wait. Work that is running
      * already continues, and keeps the lock until its stage has completed; {@link #withMaxHold} limits that.
@@ -357,7 +357,7 @@ public final class DistributedLock {
         return new Leadership(engine.candidates().start(name, options));
     }
 
-    /** Like {@link #acquire}, but a short wait does not shorten the time limit of the first request. */
+    /** Like {@link #acquire}, but a short wait does not shorten the timeout of the first request. */
     Lease acquireWithFullFirstAttempt(Duration wait) throws InterruptedException {
         return engine.calls().acquireWithFullFirstAttempt(name, options, wait);
     }

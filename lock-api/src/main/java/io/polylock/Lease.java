@@ -79,7 +79,7 @@ public interface Lease extends AutoCloseable {
      * because the first request had arrived, which is no loss.
      *
      * <p>This method does not throw if the lock is not held or the store does not answer. It takes at most twice the
-     * time limit of a request ({@link ManagerOptions#answerWithin()}), and keeps the interrupt flag of the thread.
+     * timeout of a request ({@link ManagerOptions#answerWithin()}), and keeps the interrupt flag of the thread.
      *
      * @return the outcome
      */
@@ -89,7 +89,7 @@ public interface Lease extends AutoCloseable {
      * Ends the lease at once, and releases the lock like {@link #release} without blocking the calling thread. Completing the future
      * does not stop the release. Its stages run on a thread of the manager, as those of {@link DistributedLock#acquireAsync}.
      *
-     * @return the outcome; {@link ReleaseOutcome#UNKNOWN} also if earlier releases have delayed this one beyond the time limit of
+     * @return the outcome; {@link ReleaseOutcome#UNKNOWN} also if earlier releases have delayed this one beyond the timeout of
      *     a request, and it then follows later
      */
     default CompletableFuture<ReleaseOutcome> releaseAsync() {

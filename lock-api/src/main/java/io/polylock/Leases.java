@@ -50,7 +50,7 @@ public final class Leases implements AutoCloseable {
 
     /**
      * Releases all locks, the last one first. Like {@link Lease#close}, it throws if a lease was lost before, but only
-     * after the releases. When missing answers have cost two time limits of a request, the remaining locks are released in
+     * after the releases. When missing answers have cost two timeouts of a request, the remaining locks are released in
      * the background, and a loss that only their release would find is not thrown.
      *
      * @throws LeaseLostException if a lease was lost; the losses of other leases are suppressed exceptions

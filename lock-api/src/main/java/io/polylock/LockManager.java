@@ -145,9 +145,9 @@ public final class LockManager implements AutoCloseable {
      * Sends one request to the store that changes nothing, to check whether the store answers. The first call also opens
      * the connection, so that the first lock does not wait for that.
      *
-     * @param answerWithin the time limit: positive, at most 365 days
+     * @param answerWithin the timeout: positive, at most 365 days
      * @throws LockBackendException if the store did not answer or refused the request
-     * @throws IllegalArgumentException if the time limit is out of range
+     * @throws IllegalArgumentException if the timeout is out of range
      * @throws IllegalStateException if the manager is closed
      */
     public void ping(Duration answerWithin) {
@@ -202,7 +202,7 @@ public final class LockManager implements AutoCloseable {
      *   <li>Each {@link Leadership} is closed, within one close grace.
      *   <li>New calls are refused, and waiting calls fail.
      *   <li>Holders have the rest of the close grace to release their leases. An interrupt ends the grace early and stays set.
-     *   <li>Calls and releases that are running have the time limit of one request.
+     *   <li>Calls and releases that are running have the timeout of one request.
      *   <li>So have the last requests, which release unused grants and let the store end minimum holds. While the store
      *       answers them, they also have the rest of the close grace.
      *   <li>The remaining leases are lost with {@link LossCause#CLOSED}. The store keeps their locks until the TTL

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
+import io.polylock.internal.support.DurationText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -56,7 +57,7 @@ public final class LockTimeoutException extends LockException {
      */
     public static LockTimeoutException ofUsedUpWait(String lockName, Duration waited) {
         return new LockTimeoutException(
-                "lock '" + lockName + "' was not acquired within " + waited
+                "lock '" + lockName + "' was not acquired within " + DurationText.rounded(waited)
                         + ": earlier requests of the call used up the wait; wait longer",
                 lockName,
                 waited,
@@ -84,9 +85,9 @@ public final class LockTimeoutException extends LockException {
 
     private static String message(
             String lockName, Duration waited, Optional<Duration> freeIn, Optional<String> holder) {
-        return "lock '" + lockName + "' was not free within " + waited
+        return "lock '" + lockName + "' was not free within " + DurationText.rounded(waited)
                 + holder.map(text -> "; " + text).orElse("")
-                + freeIn.map(left -> "; its TTL ends in " + left + " unless renewed")
+                + freeIn.map(left -> "; its TTL ends in " + DurationText.rounded(left) + " unless renewed")
                         .orElse("");
     }
 

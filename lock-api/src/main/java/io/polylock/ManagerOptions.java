@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param label tells operators who holds a lock: at most 255 code points, well-formed, without control characters; by
  *     default the host name and the process id
- * @param answerWithin the time limit of one request to the store: positive, at most 365 days, by default 2 s. A longer
+ * @param answerWithin the timeout of one request to the store: positive, at most 365 days, by default 2 s. A longer
  *     limit tolerates a slower store; a shorter one detects a failed store earlier
  * @param closeGrace the time that {@link LockManager#close()} waits for the release of leases: not negative, by default
  *     10 s
@@ -62,7 +62,7 @@ public record ManagerOptions(
      * Creates options with the default time for the first connection, and the default limit of waiting calls.
      *
      * @param label identifies the process that holds a lock
-     * @param answerWithin the time limit of one request
+     * @param answerWithin the timeout of one request
      * @param closeGrace the time that a closing manager waits for the release of leases
      * @param clock the source of time and threads
      * @param listeners receive the events of the manager
@@ -83,9 +83,9 @@ public record ManagerOptions(
     }
 
     /**
-     * Returns these options with another time limit for requests.
+     * Returns these options with another timeout for requests.
      *
-     * @param bound the time limit: positive, at most 365 days
+     * @param bound the timeout: positive, at most 365 days
      */
     public ManagerOptions withAnswerWithin(Duration bound) {
         return new ManagerOptions(label, bound, closeGrace, clock, listeners, connectWithin, maxWaitingCalls);

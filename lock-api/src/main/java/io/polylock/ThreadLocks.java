@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The methods that lock throw {@link LockBackendException} if the store refuses the request, and {@code tryLock}
  *       also if the store does not answer. {@code lock} tries again until the store answers.
- *   <li>{@code tryLock} with a short time waits for the answer to its first request, up to the time limit of a request.
+ *   <li>{@code tryLock} with a short time waits for the answer to its first request, up to the timeout of a request.
  *   <li>The last {@code unlock()} throws {@link LeaseLostException} if the lock was lost, after it has ended the hold.
  *   <li>If a thread has lost the lock and acquires it again, that one call fails. {@code tryLock} returns false and ends the hold, so
  *       that there is nothing left to unlock, and {@code lock} throws {@link LeaseLostException}.

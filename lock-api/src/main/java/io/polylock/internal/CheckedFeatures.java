@@ -64,7 +64,7 @@ final class CheckedFeatures {
     }
 
     /**
-     * Shortens a time limit to the longest one that a request may have, because its nanoseconds must fit into a
+     * Shortens a timeout to the longest one that a request may have, because its nanoseconds must fit into a
      * {@code long}.
      */
     private static Duration limited(Duration answerWithin) {

@@ -2,6 +2,7 @@
 package io.polylock.memory;
 
 import io.polylock.internal.concurrent.DaemonThreadPools;
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -56,7 +57,8 @@ public final class VirtualClock implements LockClock {
      */
     public boolean advanceUntil(CompletableFuture<?> done, Duration longest) {
         if (longest.isNegative()) {
-            throw new IllegalArgumentException("the time to pass must not be negative but was " + longest);
+            throw new IllegalArgumentException(
+                    "the time to pass must not be negative but was " + DurationText.exact(longest));
         }
         if (virtualTime.isCallerTracked()) {
             throw new IllegalStateException("a thread that the clock waits for cannot advance it");
@@ -118,7 +120,7 @@ public final class VirtualClock implements LockClock {
      */
     public <T> T join(CompletableFuture<T> future, Duration longest) throws ExecutionException, TimeoutException {
         if (!advanceUntil(future, longest)) {
-            throw new TimeoutException("the thread did not end within " + longest);
+            throw new TimeoutException("the thread did not end within " + DurationText.exact(longest));
         }
         try {
             return future.get(0, TimeUnit.NANOSECONDS);

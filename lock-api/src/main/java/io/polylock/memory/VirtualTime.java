@@ -2,6 +2,7 @@
 package io.polylock.memory;
 
 import io.polylock.internal.common.Checks;
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,8 +104,8 @@ final class VirtualTime {
                 throw new IllegalStateException("interrupted while " + running + " threads were running", e);
             }
             if (remaining <= 0) {
-                throw new IllegalStateException(
-                        running + " threads did not pause or end within " + REAL_TIME_LIMIT + " of real time");
+                throw new IllegalStateException(running + " threads did not pause or end within "
+                        + DurationText.exact(REAL_TIME_LIMIT) + " of real time");
             }
         }
     }

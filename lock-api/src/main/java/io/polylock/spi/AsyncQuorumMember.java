@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
  * The requests of a quorum to one of its nodes, without a thread that waits for the answer. Without this feature, each of them occupies
  * one of a few threads. The backend must declare {@link QuorumMember} too. Thread-safe.
  *
- * <p>The methods never block, and their stages complete within the time limit, as {@link AsyncRequests} describes.
+ * <p>The methods never block, and their stages complete within the timeout, as {@link AsyncRequests} describes.
  *
  * <p>A quorum with a node that lacks this feature has no {@link AsyncRequests}, and does not notice there that clients
  * have different settings.
@@ -61,7 +61,7 @@ public non-sealed interface AsyncQuorumMember extends BackendFeature {
      *
      * @param settings the new text: at most 255 characters of ASCII
      * @param ttl the time for which the store keeps it: 10 ms to 365 days
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the text that was replaced; empty if there was none, or its TTL had ended
      */
     CompletionStage<Optional<String>> exchangeSettings(String settings, Duration ttl, Duration answerWithin);

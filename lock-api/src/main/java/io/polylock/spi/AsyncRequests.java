@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
  * be the cause of a {@link java.util.concurrent.CompletionException}. It may complete on any thread. The manager does not block that
  * thread, runs no code of the application on it, and never cancels the stage.
  *
- * <p>No thread waits for the answer, so the backend needs a timer that fails each stage at the time limit of its own
+ * <p>No thread waits for the answer, so the backend needs a timer that fails each stage at the timeout of its own
  * request. Hundreds of requests can be in flight, and they must leave room for renewals and releases (ARQ-7).
  */
 public non-sealed interface AsyncRequests extends BackendFeature {

@@ -9,7 +9,7 @@ public non-sealed interface BatchRenewal extends BackendFeature {
     /**
      * Renews each lease as {@link LockBackend#renew} does. A failure of one renewal must not affect the others (REN-6).
      *
-     * @param requests the renewals; the shortest {@link LockRequest#answerWithin()} is the time limit of the call
+     * @param requests the renewals; the shortest {@link LockRequest#answerWithin()} is the timeout of the call
      * @return one result for each request, in the same order
      */
     List<RenewResult> renewAll(List<LockRequest> requests);

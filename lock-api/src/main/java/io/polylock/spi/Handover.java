@@ -12,7 +12,7 @@ public non-sealed interface Handover extends BackendFeature {
      * repeated request gets the same answer as the first one (HND-3).
      *
      * @param giver the owner token of the current owner
-     * @param heir the request of the next owner; its {@link LockRequest#answerWithin()} is the time limit of the call
+     * @param heir the request of the next owner; its {@link LockRequest#answerWithin()} is the timeout of the call
      * @return granted to the heir, or contended if the giver did not hold the lock. The manager reads a contended
      *     answer with {@link Acquisition.Contended#freeIn()} as {@link Ownership#OTHER_OWNER}, and one without it as
      *     {@link Ownership#ABSENT}, so report the remaining TTL if another owner holds the lock

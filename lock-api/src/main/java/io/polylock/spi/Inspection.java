@@ -17,7 +17,7 @@ public non-sealed interface Inspection extends BackendFeature {
      * Returns the holder of a lock.
      *
      * @param name the name of the lock
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the holder; empty if the lock is free
      * @throws LockBackendException if there is no answer
      */
@@ -29,7 +29,7 @@ public non-sealed interface Inspection extends BackendFeature {
      *
      * @param after the {@link Page#next()} of the previous page; empty for the first page
      * @param limit the approximate number of locks: 1 to {@link #LARGEST_PAGE}
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the page
      * @throws LockBackendException if there is no answer
      */
@@ -40,7 +40,7 @@ public non-sealed interface Inspection extends BackendFeature {
      * holder notices the loss at its next renewal.
      *
      * @param name the name of the lock
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the previous holder; empty if the lock was free
      * @throws LockBackendException if there is no answer; if the outcome is UNKNOWN, the lock may have been revoked
      */
@@ -52,7 +52,7 @@ public non-sealed interface Inspection extends BackendFeature {
      *
      * @param name the name of the lock
      * @param ownerHint the {@link Holder#ownerHint()} of the holder, or its beginning
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the previous holder; empty if the lock was free or stays with another holder
      * @throws LockBackendException if there is no answer; if the outcome is UNKNOWN, the lock may have been revoked
      */

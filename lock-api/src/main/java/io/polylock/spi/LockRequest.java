@@ -14,7 +14,7 @@ import java.util.Objects;
  * @param label tells operators who holds the lock: at most 255 code points, well-formed, without control characters,
  *     may be empty
  * @param ttl the time for which the store keeps the lock without a renewal: 10 ms to 365 days
- * @param answerWithin the time limit: the backend MUST answer or throw within this time; positive, at most 365 days
+ * @param answerWithin the timeout: the backend MUST answer or throw within this time; positive, at most 365 days
  */
 public record LockRequest(LockName name, OwnerToken owner, String label, Duration ttl, Duration answerWithin) {
 
@@ -75,9 +75,9 @@ public record LockRequest(LockName name, OwnerToken owner, String label, Duratio
     }
 
     /**
-     * Returns this request with another time limit.
+     * Returns this request with another timeout.
      *
-     * @param bound the time limit: positive, at most 365 days
+     * @param bound the timeout: positive, at most 365 days
      */
     public LockRequest withAnswerWithin(Duration bound) {
         return answerWithin.equals(bound) ? this : new LockRequest(name, owner, label, ttl, bound);

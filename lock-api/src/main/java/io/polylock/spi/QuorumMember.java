@@ -53,7 +53,7 @@ public non-sealed interface QuorumMember extends BackendFeature {
     /**
      * Returns the state of this node's memory. Creates a memory if there is none, as {@link #join} does.
      *
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the incarnation, the age and the clock
      * @throws LockBackendException if there is no answer
      */
@@ -63,7 +63,7 @@ public non-sealed interface QuorumMember extends BackendFeature {
      * Marks the memory of this node as old. An operator confirms by this call that the node has not lost data, for
      * example because the quorum is new. The incarnation does not change. The backend itself must never call it.
      *
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return the state of the memory, whose age is now the time since 1970
      * @throws LockBackendException if there is no answer; if the outcome is UNKNOWN, the memory may be marked as old
      */

@@ -21,7 +21,7 @@ public non-sealed interface ReleaseSignals extends BackendFeature {
      *
      * @param name the name of the lock
      * @param listener called on a thread of the backend; must return quickly and not throw
-     * @param answerWithin the time limit for the confirmation: positive
+     * @param answerWithin the timeout for the confirmation: positive
      * @return the subscription, which can be closed without waiting for the store
      * @throws LockBackendException if there was no confirmation in time; then there is no subscription. If the outcome
      *     is REFUSED, the manager does not try again while the same calls wait
@@ -55,7 +55,7 @@ public non-sealed interface ReleaseSignals extends BackendFeature {
      * does not need it.
      *
      * @param name the name of the lock
-     * @param answerWithin the time limit: positive
+     * @param answerWithin the timeout: positive
      * @return whether a client was signalled
      * @throws LockBackendException if there was no answer in time
      */

@@ -18,7 +18,7 @@ public non-sealed interface SplitPhase extends BackendFeature {
     /**
      * Sends {@link LockBackend#tryAcquire}.
      *
-     * @param request the lock and its new owner; the time limit {@link LockRequest#answerWithin()} starts now
+     * @param request the lock and its new owner; the timeout {@link LockRequest#answerWithin()} starts now
      * @return the pending answer
      * @throws LockBackendException if the request could not be sent
      */
@@ -89,7 +89,7 @@ public non-sealed interface SplitPhase extends BackendFeature {
          *
          * @param longest the longest time to wait; zero or less does not wait
          * @return the answer; empty if it has not arrived yet
-         * @throws LockBackendException as the operation does: when its time limit is over at the latest
+         * @throws LockBackendException as the operation does: when its timeout is over at the latest
          */
         Optional<T> answer(Duration longest);
     }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 
 /**
  * The connection of one manager to the store. A request and its answer are separate steps, so that other threads can continue in
- * between. A request can be refused, or it can be delayed: the manager then gets no answer within the time limit, and the request
+ * between. A request can be refused, or it can be delayed: the manager then gets no answer within the timeout, and the request
  * arrives later or never.
  */
 final class SimulatedNetwork implements LockBackend {

@@ -47,7 +47,7 @@ public final class DelayedAnswers extends DelegatingBackend {
         super.close();
     }
 
-    /** A request whose delay exceeds its time limit is applied, and its answer is lost. */
+    /** A request whose delay exceeds its timeout is applied, and its answer is lost. */
     private <T> CompletionStage<T> send(LockRequest request, Function<LockRequest, T> operation) {
         sent.incrementAndGet();
         mostInFlight.accumulateAndGet(inFlight.incrementAndGet(), Math::max);

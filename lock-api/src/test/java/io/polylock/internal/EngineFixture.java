@@ -61,7 +61,7 @@ public final class EngineFixture implements AutoCloseable {
     /** How long a lease with this TTL is valid: the TTL minus the drift of 1 % and 2 ms. */
     public static final Duration VALIDITY = Duration.ofMillis(29_698);
 
-    /** The time limit of a request. */
+    /** The timeout of a request. */
     public static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     public static final Duration CLOSE_GRACE = Duration.ofSeconds(10);

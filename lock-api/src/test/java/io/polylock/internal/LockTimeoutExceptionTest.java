@@ -20,14 +20,14 @@ class LockTimeoutExceptionTest {
         assertThat(new LockTimeoutException(
                         "a", Duration.ofSeconds(5), Optional.of(Duration.ofSeconds(20)), Optional.of("web-7:41")))
                 .hasMessage(
-                        "lock 'a' was not free within PT5S; held by web-7:41; its TTL ends in PT20S unless renewed");
+                        "lock 'a' was not free within 5.0 s; held by web-7:41; its TTL ends in 20.0 s unless renewed");
     }
 
     @Test
     void theMessageSaysThatThisProcessHoldsTheLock() {
         String label = ManagerOptions.DEFAULTS.label();
         assertThat(new LockTimeoutException("a", Duration.ofSeconds(5), Optional.empty(), Optional.of(label)))
-                .hasMessage("lock 'a' was not free within PT5S; held by " + label + ", which is this process");
+                .hasMessage("lock 'a' was not free within 5.0 s; held by " + label + ", which is this process");
     }
 
     @Test

@@ -238,7 +238,7 @@ class VirtualClockTest {
         clock.advance(SECOND);
     }
 
-    /** Closes 40 executors with a paused task each, which would exceed the time limit if each close took a second. */
+    /** Closes 40 executors with a paused task each, which would exceed the timeout if each close took a second. */
     @Test
     @Timeout(20)
     void closingDoesNotWaitForPausedTasks() throws Exception {

@@ -13,9 +13,9 @@ enum Fault {
     REFUSAL,
     LOST_REQUEST,
     LOST_ANSWER,
-    /** The request arrives up to one time limit after the client has given it up. */
+    /** The request arrives up to one timeout after the client has given it up. */
     LATE_REQUEST,
-    /** The answer takes up to the whole time limit. */
+    /** The answer takes up to the whole timeout. */
     SLOW_ANSWER,
     /** The client sends the request twice, and reports the second answer or failure. Only with {@link ResendingClient}. */
     REPEATED_REQUEST,

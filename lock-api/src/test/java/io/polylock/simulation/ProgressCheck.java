@@ -176,7 +176,7 @@ final class ProgressCheck {
                 .filter(other -> !Collections.disjoint(other.locks, call.locks));
     }
 
-    /** Closes a manager during its calls. After the grace and two time limits, its threads and its listener have a second each. */
+    /** Closes a manager during its calls. After the grace and two timeouts, its threads and its listener have a second each. */
     void close(Client client) {
         long took = client.close();
         Duration longest = world.setup

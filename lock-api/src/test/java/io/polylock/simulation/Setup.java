@@ -148,7 +148,7 @@ record Setup(
     public String toString() {
         return managers + " managers with " + callersPerManager + " callers each, features "
                 + features.stream().map(Class::getSimpleName).toList() + ", load " + load + ", readers " + readers
-                + ", faults " + faults + ", time limit "
+                + ", faults " + faults + ", timeout "
                 + answerWithin + ", close grace " + closeGrace + ", " + permits + " permits";
     }
 }

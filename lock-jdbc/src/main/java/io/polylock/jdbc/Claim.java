@@ -5,6 +5,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
+import io.polylock.internal.support.DurationText;
 import io.polylock.jdbc.ClaimRefusedException.Reason;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.fence.ClaimedLeases;
@@ -62,7 +63,7 @@ public final class Claim {
         this.claimed = claimed;
         this.connection = Objects.requireNonNull(connection, "connection");
         if (wait.isNegative()) {
-            throw new IllegalArgumentException("the wait must not be negative but was " + wait);
+            throw new IllegalArgumentException("the wait must not be negative but was " + DurationText.exact(wait));
         }
         this.leases = leases.stream()
                 .filter(Lease::isExclusive)

@@ -151,7 +151,7 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Creates the table if there is none. Only then it needs the right to create a table.
+     * Creates the table if there is none. Only then it needs the privilege to create a table.
      *
      * @throws io.polylock.LockBackendException if the table could not be created
      */

@@ -43,7 +43,7 @@ public final class Outages {
         }
     }
 
-    /** Neither a request nor the close waits for a second time limit, which closing a socket with TLS would take. */
+    /** Neither a request nor the close waits for a second timeout, which closing a socket with TLS would take. */
     public static void aSilentServerCostsOneTimeLimit(Pool pool, String url, Runnable pause, Runnable resume) {
         Duration limit = Duration.ofSeconds(4);
         try (Pool.Client client = pool.open(url, 2)) {
@@ -54,9 +54,7 @@ public final class Outages {
                 failure(() -> client.backend().tryAcquire(unused(limit)));
                 client.backend().close();
 
-                assertThat(second.hasPassed())
-                        .as("a second time limit has passed")
-                        .isFalse();
+                assertThat(second.hasPassed()).as("a second timeout has passed").isFalse();
             } finally {
                 resume.run();
             }

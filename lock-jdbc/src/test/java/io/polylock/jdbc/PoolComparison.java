@@ -72,7 +72,7 @@ public final class PoolComparison implements AutoCloseable {
         each("start", pair -> assertThat(borrowAll(pair.with())).hasSize(PoolLibrary.SIZE));
         each("tables", pair -> pair.backend().createTable());
         each("control", pair -> assertThat(borrowAll(pair.without())).hasSize(PoolLibrary.SIZE));
-        for (Pair pair : pairs) { // one after the other, because these requests have the usual time limit
+        for (Pair pair : pairs) { // one after the other, because these requests have the usual timeout
             attempt("operations", pair, one -> AllOperations.assertWork(one.backend()));
         }
         each("operations", this::assertEqualPools);

@@ -50,7 +50,7 @@ final class Commands {
     private volatile Deadline idleFrom = Deadline.in(IDLE);
 
     Commands(MongoDatabase database, String collection, BackendThreads threads) {
-        DriverVersion.require();
+
         this.database = database.withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
                 .withReadPreference(ReadPreference.primary())
                 .withReadConcern(ReadConcern.DEFAULT);

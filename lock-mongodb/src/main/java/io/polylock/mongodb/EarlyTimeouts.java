@@ -14,7 +14,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Repeats a request that the server has ended before its time limit. MongoDB 8.3 does that under load to commands whose limit is
+ * Repeats a request that the server has ended before its timeout. MongoDB 8.3 does that under load to commands whose limit is
  * about half a second or less. The server has answered such a command, so it cannot overtake its repetition.
  */
 final class EarlyTimeouts {

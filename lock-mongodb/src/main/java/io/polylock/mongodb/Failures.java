@@ -70,7 +70,7 @@ final class Failures {
         return switch (code) {
             // These messages of the server may repeat the command, with its owner token.
             case UNAUTHORIZED ->
-                refused("the client lacks a right on " + place
+                refused("the client lacks a privilege on " + place
                         + "; log in as a user with the role readWrite on its database");
             case DOCUMENT_VALIDATION_FAILURE, COMMAND_NOT_SUPPORTED_ON_VIEW ->
                 refused(place + " is a view or has a validator; use a collection only for locks");

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.bson.BsonDocument;
 import org.bson.BsonInt64;
 import org.bson.BsonString;
@@ -81,17 +80,9 @@ public final class MongoLockBackend implements LockBackend {
      * @return a backend that leaves the client open
      */
     public static MongoLockBackend of(MongoDatabase database, MongoOptions options) {
-        requireDriverVersion();
+        DriverVersion.require();
         return new MongoLockBackend(
                 Objects.requireNonNull(database, "database"), Objects.requireNonNull(options, "options"), () -> {});
-    }
-
-    static void requireDriverVersion() {
-        if (Stream.of(MongoDatabase.class.getMethods())
-                .noneMatch(method -> method.getName().equals("withTimeout"))) {
-            throw new IllegalStateException(
-                    "the MongoDB driver is too old to limit requests; use version 5.2 or newer");
-        }
     }
 
     @Override

@@ -51,7 +51,7 @@ public final class MongoLockBackendFactory implements LockBackendFactory {
         MongoOptions options = new MongoOptions(
                 url.options().getOrDefault("collection", MongoOptions.DEFAULTS.collection()),
                 Retention.of(url.options()).duration());
-        MongoLockBackend.requireDriverVersion();
+
         MongoClient client = connect(url);
         return new MongoLockBackend(client.getDatabase(url.path()), options, client::close);
     }

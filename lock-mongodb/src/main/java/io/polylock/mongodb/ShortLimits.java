@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.bson.BsonDocument;
 
 /**
- * Keeps a short time limit from the driver, which closes a connection whose command runs out of time, and drops the whole pool if that
+ * Keeps a short timeout from the driver, which closes a connection whose command runs out of time, and drops the whole pool if that
  * connection was still opening. Such a command gets more time on another thread, and only its caller gives up. Thread-safe.
  */
 final class ShortLimits {

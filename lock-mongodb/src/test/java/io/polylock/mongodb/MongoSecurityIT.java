@@ -63,7 +63,7 @@ class MongoSecurityIT {
     /** The first request of a client includes its login, which takes long on a busy machine. */
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
-    /** For requests that use up their time limit. */
+    /** For requests that use up their timeout. */
     private static final Duration SHORT_LIMIT = Duration.ofMillis(100);
 
     private static SSLContext original;

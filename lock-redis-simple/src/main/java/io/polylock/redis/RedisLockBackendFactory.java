@@ -26,7 +26,7 @@ import redis.clients.jedis.RedisCredentials;
  *   <li>{@code prefix}: the text before the name of a lock in its key ({@code lock:})
  *   <li>{@code pool}: the maximum number of connections (16)
  *   <li>{@code clientName}: the name of the connections in CLIENT LIST (none)
- *   <li>{@code connectTimeout}: the maximum time for opening a connection, in ms (the time limit of the request)
+ *   <li>{@code connectTimeout}: the maximum time for opening a connection, in ms (the timeout of the request)
  *   <li>{@code replicas}, {@code replicasWithin}: see {@link RedisOptions}; the time in ms
  *   <li>{@code retention}: see {@link RedisLockBackend#withRetention}; in ms (one hour)
  *   <li>{@code trustStore}, {@code trustStorePassword}, {@code keyStore}, {@code keyStorePassword}: PKCS12 or JKS files for TLS

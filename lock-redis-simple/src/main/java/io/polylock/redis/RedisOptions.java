@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Objects;
@@ -12,7 +13,7 @@ import java.util.Objects;
  *     may be empty; {@code lock:} by default. Only clients with the same prefix exclude each other
  * @param replicas the number of replicas that must acknowledge a grant or a renewal before it counts, 0 to 100; 0 by default. A
  *     failover then loses fewer leases, but still may lose some
- * @param replicasWithin the maximum time to wait for these replicas, within the time limit of the request, 1 ms to 1 minute; 1 s by
+ * @param replicasWithin the maximum time to wait for these replicas, within the timeout of the request, 1 ms to 1 minute; 1 s by
  *     default
  */
 public record RedisOptions(String prefix, int replicas, Duration replicasWithin) {
@@ -34,7 +35,8 @@ public record RedisOptions(String prefix, int replicas, Duration replicasWithin)
             throw new IllegalArgumentException("replicas must be 0 to " + MOST_REPLICAS + " but was " + replicas);
         }
         if (replicasWithin.compareTo(Duration.ofMillis(1)) < 0 || replicasWithin.compareTo(LONGEST_WAIT) > 0) {
-            throw new IllegalArgumentException("replicasWithin must be 1 ms to 1 minute but was " + replicasWithin);
+            throw new IllegalArgumentException(
+                    "replicasWithin must be 1 ms to 1 minute but was " + DurationText.exact(replicasWithin));
         }
     }
 
@@ -57,7 +59,7 @@ public record RedisOptions(String prefix, int replicas, Duration replicasWithin)
     }
 
     /**
-     * Returns the same options with another time limit for the replicas.
+     * Returns the same options with another timeout for the replicas.
      *
      * @param newReplicasWithin 1 ms to 1 minute
      */

@@ -71,7 +71,7 @@ class MigratingSlotIT {
         }
     }
 
-    /** The time limit lets the repetitions go on for longer than the test may take. */
+    /** The timeout lets the repetitions go on for longer than the test may take. */
     private static List<CompletableFuture<Acquisition>> acquirePatiently(Batches batches, String prefix, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> batches.acquire(fresh(prefix + i).withAnswerWithin(Duration.ofMinutes(10))))

@@ -48,7 +48,7 @@ import org.redisson.connection.MasterSlaveEntry;
 @Timeout(240)
 class RedissonAssumptionsIT {
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private static RedisServer server;

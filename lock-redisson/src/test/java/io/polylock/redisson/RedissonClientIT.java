@@ -56,7 +56,7 @@ class RedissonClientIT {
     /** Timers for the pings of new connections, two for each connection. */
     private static final int IDLE_TIMERS = 150;
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** Much shorter than the TTL and the waits, after which a timer that was left behind would end by itself. */
@@ -133,7 +133,7 @@ class RedissonClientIT {
         }
     }
 
-    /** A waiting RLock would wait until its time limit ends. */
+    /** A waiting RLock would wait until its timeout ends. */
     @Test
     @Tag("gate")
     void aWaitingCallFailsWithinASafetyPollAfterTheClientWasShutDown() throws Exception {

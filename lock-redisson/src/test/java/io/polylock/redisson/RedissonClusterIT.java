@@ -46,7 +46,7 @@ import org.redisson.config.Config;
 @Timeout(120)
 class RedissonClusterIT {
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private static RedisCluster cluster;

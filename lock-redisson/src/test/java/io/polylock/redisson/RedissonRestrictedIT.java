@@ -38,7 +38,7 @@ import org.redisson.connection.MasterSlaveEntry;
 @Tag("gate")
 class RedissonRestrictedIT {
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** A master with a replica, and a client whose user lacks some permissions. */

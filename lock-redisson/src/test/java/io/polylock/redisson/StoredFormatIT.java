@@ -54,7 +54,7 @@ class StoredFormatIT {
 
     private static final String OTHER_OWNER = "fedcba98-7654-3210-fedc-ba9876543210:0";
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private static RedisServer server;

@@ -2,6 +2,7 @@
 package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
+import io.polylock.internal.support.DurationText;
 import io.polylock.redlock.NodeStatus.State;
 import io.polylock.redlock.internal.node.QuorumNode;
 import io.polylock.redlock.internal.round.Quorum;
@@ -56,7 +57,7 @@ record QuorumAdministration(Quorum quorum) {
         if (old > 0) {
             throw new IllegalStateException("this quorum is not new, because " + old + " of " + memories.size()
                     + " nodes have old data. The others have lost theirs, and count again when their data is "
-                    + quorum.rules().quarantine() + " old");
+                    + DurationText.exact(quorum.rules().quarantine()) + " old");
         }
         List<Memory> unused = requestFromAll(answerWithin, QuorumMember::vouch);
     }

@@ -189,7 +189,7 @@ public final class RedlockBackend implements LockBackend {
     /**
      * Returns the status of each node. Every call asks the nodes.
      *
-     * @param answerWithin the time limit for the answers: positive
+     * @param answerWithin the timeout for the answers: positive
      * @return one status for each node, in the order of the nodes
      */
     public List<NodeStatus> nodes(Duration answerWithin) {
@@ -201,7 +201,7 @@ public final class RedlockBackend implements LockBackend {
      * {@code maxTtl + maxSkew} old, because a node cannot know whether it has lost locks that are still held. So call it only
      * if no lock can have been lost.
      *
-     * @param answerWithin the time limit for the answers: positive
+     * @param answerWithin the timeout for the answers: positive
      * @throws IllegalStateException if only some of the nodes are new: these have lost their data, and must wait
      * @throws LockBackendException if a node does not answer; some nodes may have been initialised
      */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.redlock.internal.node.QuorumRules;
 import java.time.Duration;
 import java.util.Objects;
@@ -100,7 +101,8 @@ public record RedlockOptions(
     private static void requireRange(String what, Duration value, Duration least, Duration most) {
         Objects.requireNonNull(value, what);
         if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
-            throw new IllegalArgumentException(what + " must be " + least + " to " + most + " but was " + value);
+            throw new IllegalArgumentException(what + " must be " + DurationText.exact(least) + " to "
+                    + DurationText.exact(most) + " but was " + DurationText.exact(value));
         }
     }
 }

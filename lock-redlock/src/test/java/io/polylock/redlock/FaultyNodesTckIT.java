@@ -105,7 +105,7 @@ class FaultyNodesTckIT {
 
         /**
          * Skips the rules that do not hold while a node hangs: the backend remembers the requests to it for one TTL, to release
-         * their grants, and their threads end only at their time limit.
+         * their grants, and their threads end only at their timeout.
          */
         @BeforeEach
         void skipRulesThatDoNotHold(TestInfo test) {
@@ -115,7 +115,7 @@ class FaultyNodesTckIT {
                     "not verified: that the backend keeps no data of a lock whose request to a hanging node is still pending");
             assumeFalse(
                     fault.endsWith("hangs") && rule.equals("lif6_closingEndsAllWaitingCalls"),
-                    "not verified: that closing ends the threads of requests to a hanging node before their time limit");
+                    "not verified: that closing ends the threads of requests to a hanging node before their timeout");
         }
 
         @Override

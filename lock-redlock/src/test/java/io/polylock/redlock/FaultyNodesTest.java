@@ -47,7 +47,7 @@ class FaultyNodesTest {
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     /** The delay of a slow node: longer than the backend waits for an answer that it does not need. */

@@ -30,7 +30,7 @@ final class InterceptedBackend {
          * Called on the thread that sends the request.
          *
          * @param operation the name of the SPI method
-         * @param answerWithin the time limit; zero if the method has none
+         * @param answerWithin the timeout; zero if the method has none
          */
         void before(String operation, Duration answerWithin);
     }

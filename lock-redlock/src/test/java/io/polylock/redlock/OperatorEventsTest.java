@@ -48,7 +48,7 @@ class OperatorEventsTest {
         RedlockBackend unused = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
         quorum.clock.advance(Duration.ZERO);
 
-        assertThat(quorum.events).anyMatch(event -> event.startsWith("refuses [node 2, its clock is more than PT1S"));
+        assertThat(quorum.events).anyMatch(event -> event.startsWith("refuses [node 2, its clock is more than 1 s"));
     }
 
     @Test

@@ -340,7 +340,7 @@ class RedlockBackendTest {
         assertThatThrownBy(() -> backend.tryAcquire(request().withTtl(Duration.ofSeconds(61))))
                 .isInstanceOfSatisfying(
                         LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
-                .hasMessageContaining("at most PT1M");
+                .hasMessageContaining("at most 60 s");
     }
 
     @Test

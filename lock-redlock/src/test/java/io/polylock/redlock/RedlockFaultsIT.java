@@ -41,7 +41,7 @@ class RedlockFaultsIT {
 
     private static final Duration BOUND = Duration.ofSeconds(5);
 
-    /** The time limit for steps that must succeed. It is long, because the tests run on busy machines. */
+    /** The timeout for steps that must succeed. It is long, because the tests run on busy machines. */
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private static QuorumFixture quorum;

@@ -102,7 +102,7 @@ final class VirtualQuorum implements AutoCloseable {
                 .toList();
     }
 
-    /** Delays the later requests to a node. A request that does not arrive within its time limit is lost. */
+    /** Delays the later requests to a node. A request that does not arrive within its timeout is lost. */
     void delay(int node, Duration delay, String... operations) {
         for (String operation :
                 operations.length > 0 ? operations : new String[] {"join", "confirm", "renew", "release"}) {

@@ -92,7 +92,7 @@ public interface FaultInjector {
     }
 
     /**
-     * Returns the states in which the store answers but refuses requests: read-only, out of memory, loading, missing rights. Each
+     * Returns the states in which the store answers but refuses requests: read-only, out of memory, loading, missing privileges. Each
      * entry puts the store into its state until {@link #heal} is called; it may use the lock with the given name. Locks stay.
      *
      * @return at least one

@@ -59,7 +59,7 @@ final class AsyncQuorumMemberMutants {
                         }
                     }
                 }),
-                mutant("AQ06", "ignores the time limit of a join", "AQM-3", backend -> new Member(backend) {
+                mutant("AQ06", "ignores the timeout of a join", "AQM-3", backend -> new Member(backend) {
                     @Override
                     public CompletionStage<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
                         return super.join(request.withAnswerWithin(TestTime.TIMEOUT), giver);

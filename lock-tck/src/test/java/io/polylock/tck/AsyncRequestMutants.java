@@ -128,7 +128,7 @@ final class AsyncRequestMutants {
                         }),
                 Mutant.ofBackend(
                         "AR08",
-                        "gives a request the time limit of an earlier one",
+                        "gives a request the timeout of an earlier one",
                         "ARQ-4",
                         (correct, store) -> new DelegatingAsyncBackend(correct, store) {
                             private final AtomicLong longest = new AtomicLong();

@@ -70,7 +70,7 @@ class FalseAlarmsTest {
         };
     }
 
-    /** The first round trip takes 7 ms and the others 4 ms, so the server gets 3 ms of a time limit of 10 ms. */
+    /** The first round trip takes 7 ms and the others 4 ms, so the server gets 3 ms of a timeout of 10 ms. */
     @Test
     void theClientSubtractsARoundTripFromTheTimeLimitOfTheServer() {
         Duration measured = Duration.ofMillis(7);

@@ -127,7 +127,7 @@ final class FaultMutants {
                 }),
                 ofBackend(
                         "Y15",
-                        "starts the time limit of a request when one of four connections is free",
+                        "starts the timeout of a request when one of four connections is free",
                         "FLT-15",
                         (correct, store) -> new DelegatingBackend(correct) {
                             private final Semaphore connections = new Semaphore(4);
@@ -146,7 +146,7 @@ final class FaultMutants {
                         }),
                 ofBackend(
                         "Y16",
-                        "ends a request after three times its time limit",
+                        "ends a request after three times its timeout",
                         "FLT-13",
                         (correct, store) -> new DelegatingBackend(correct) {
                             @Override
@@ -245,7 +245,7 @@ final class FaultMutants {
                                 })),
                 ofBackend(
                         "F160",
-                        "waits for a connection without a time limit",
+                        "waits for a connection without a timeout",
                         "WAY-11",
                         (correct, store) -> withoutTimeLimit(correct)),
                 ofBackend(
@@ -506,7 +506,7 @@ final class FaultMutants {
                                 }))));
     }
 
-    /** Returns a client whose requests have no time limit. */
+    /** Returns a client whose requests have no timeout. */
     private static DelegatingBackend withoutTimeLimit(LockBackend correct) {
         return new DelegatingBackend(correct) {
             @Override

@@ -387,7 +387,7 @@ final class FeatureMutants {
                         backend -> new DelegatingSplitPhase(backend.correct)),
                 withFeature(
                         "T03",
-                        "waits for an answer without a time limit",
+                        "waits for an answer without a timeout",
                         "SPL-3",
                         SplitPhase.class,
                         backend -> new DelegatingSplitPhase(backend.correct) {

@@ -242,7 +242,7 @@ final class SimulatedStore implements FaultInjector {
                 refusal("read-only", Outcome.NOT_APPLIED, RequestKind.ACQUIRE, RequestKind.CHANGE),
                 refusal("out of memory", Outcome.NOT_APPLIED, RequestKind.ACQUIRE),
                 refusal("loading", Outcome.NOT_APPLIED, RequestKind.values()),
-                refusal("missing rights", Outcome.REFUSED, RequestKind.values()));
+                refusal("missing privileges", Outcome.REFUSED, RequestKind.values()));
     }
 
     private Intervention refusal(String what, Outcome outcome, RequestKind... kinds) {

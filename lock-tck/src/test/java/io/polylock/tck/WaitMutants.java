@@ -330,7 +330,7 @@ final class WaitMutants {
                         })));
     }
 
-    /** Returns a pause that ignores its time limit. */
+    /** Returns a pause that ignores its timeout. */
     private static LockClock.Pause withoutTimeout(LockClock.Pause pause) {
         return new DelegatingClock.DelegatingPause(pause) {
             @Override

@@ -26,7 +26,7 @@ import java.util.OptionalLong;
  * holds a {@link Guard}, reads the record of the lock, and puts a new one in its place by a rename. A crash
  * therefore leaves the old or the new one, and an operation that changes nothing needs no guard. TTLs are judged by the host's
  * wall clock. The directory must be on a local file system of a POSIX system: Windows does not replace a file that is being
- * read, on a network file system neither guard nor rename can be trusted, and no time limit applies to a disk that hangs.
+ * read, on a network file system neither guard nor rename can be trusted, and no timeout applies to a disk that hangs.
  * Thread-safe.
  *
  * <p>If the wall clock is set forward, leases end early. All processes must be able to write to the directory and to

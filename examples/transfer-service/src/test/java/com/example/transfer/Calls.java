@@ -11,7 +11,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Sends transfers, and records their answers. Each request has the time limit of {@link ServiceProcess}. Thread-safe. */
+/** Sends transfers, and records their answers. Each request has the timeout of {@link ServiceProcess}. Thread-safe. */
 final class Calls {
 
     private static final int ATTEMPTS = 30;

@@ -32,7 +32,7 @@ record ProviderRules(LockProvider provider, LockProvider elsewhere) {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final Duration LONG = Duration.ofMinutes(5);
 
-    /** As {@code lockAtMostFor}, this is also the time limit of the request. */
+    /** As {@code lockAtMostFor}, this is also the timeout of the request. */
     private static final Duration SHORT = Duration.ofMillis(1500);
 
     /** A store may count the time in whole milliseconds. */

@@ -296,7 +296,7 @@ public class LockedStartTest {
                 Arguments.of(Download.class, "the work of its StreamingResponseBody"),
                 Arguments.of(ReactiveSingle.class, "return a CompletableFuture, Mono or Flux"),
                 Arguments.of(SuspendFunction.class, "add org.jetbrains.kotlinx:kotlinx-coroutines-reactor"),
-                Arguments.of(ShortTtl.class, "ttl must be at least PT0.3S but is PT0.03S"),
+                Arguments.of(ShortTtl.class, "ttl must be at least 300 ms but is 30 ms"),
                 Arguments.of(SkippedPrimitive.class, "int has no value for \"nothing\""),
                 Arguments.of(BrokenKey.class, "invalid value"),
                 Arguments.of(BlankName.class, "invalid value"),

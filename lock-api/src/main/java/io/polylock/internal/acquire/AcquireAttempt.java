@@ -55,7 +55,7 @@ public final class AcquireAttempt {
         this.label = label;
     }
 
-    /** Sends the request. Its time limit is shortened to the TTL if that is less. */
+    /** Sends the request. Its timeout is shortened to the TTL if that is less. */
     public PendingStep<AttemptResult> start(
             RequestSender sender, Slot slot, LockOptions options, Duration timeLimit, AttemptContext attemptContext) {
         Duration ttl = options.requestTtl();

@@ -183,7 +183,7 @@ public final class AcquireLoop implements AcquireSteps {
                 : AttemptResult.Obstacle.OTHER_OWNER;
     }
 
-    /** The time limit of the next request, which ends with the wait and its overtime at the latest. */
+    /** The timeout of the next request, which ends with the wait and its overtime at the latest. */
     private Duration timeLimit() {
         return context.timeLimit(waiter.nanosForAnswer(context.nanoTime()));
     }

@@ -55,7 +55,7 @@ public final class Calls {
             SlotSearch search = new SlotSearch(calls, context.blockingSender(), name, options, recipient, timeLimit);
             return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
         };
-        // Closing the manager need not end this call, because each of its requests has a time limit.
+        // Closing the manager need not end this call, because each of its requests has a timeout.
         return call(name, () -> {}, context.eventPublisher(), () -> calls.firstConnection()
                 .run(Duration.ZERO, attempt));
     }
@@ -65,7 +65,7 @@ public final class Calls {
         return acquire(name, options, wait, Duration.ZERO);
     }
 
-    /** Waits on the calling thread. The first request has the full time limit, so that a short wait also gets a free lock. */
+    /** Waits on the calling thread. The first request has the full timeout, so that a short wait also gets a free lock. */
     public LeaseHandle acquireWithFullFirstAttempt(LockName name, LockOptions options, Duration wait)
             throws InterruptedException {
         return acquire(name, options, wait, context.answerWithin());

@@ -140,7 +140,7 @@ public final class SeveralLocks {
         Futures.awaitAll(releases, context.clock(), Durations.min(longest, context.answerWithin()));
     }
 
-    /** Releases leases in their order. Continues in the background when missing answers have cost two time limits. */
+    /** Releases leases in their order. Continues in the background when missing answers have cost two timeouts. */
     public void release(List<LeaseHandle> leases) {
         Duration patience = context.answerWithin().multipliedBy(2);
         int next = 0;

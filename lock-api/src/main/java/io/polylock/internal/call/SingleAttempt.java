@@ -14,12 +14,13 @@ import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.TimeoutReason;
 import io.polylock.internal.queue.Waiter;
 import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The steps of a call with a wait of zero, which skips the queue. Its waiter has the time limit of a request. */
+/** The steps of a call with a wait of zero, which skips the queue. Its waiter has the timeout of a request. */
 public final class SingleAttempt implements AcquireSteps {
 
     private final EngineContext context;
@@ -93,7 +94,7 @@ public final class SingleAttempt implements AcquireSteps {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
                 "lock '" + waiter.name() + "': the store did not answer the asynchronous calls before this one within "
-                        + context.answerWithin());
+                        + DurationText.exact(context.answerWithin()));
     }
 
     @Override

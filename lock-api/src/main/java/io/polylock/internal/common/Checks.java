@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.common;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.Fencing;
 import io.polylock.spi.Inspection;
 import java.time.Duration;
@@ -49,8 +50,8 @@ public final class Checks {
     public static void answerWithin(Duration bound) {
         Objects.requireNonNull(bound, "answerWithin");
         if (bound.isNegative() || bound.isZero() || bound.compareTo(LARGEST_TTL) > 0) {
-            throw new IllegalArgumentException(
-                    "answerWithin must be positive and at most " + LARGEST_TTL + " but was " + bound);
+            throw new IllegalArgumentException("answerWithin must be positive and at most "
+                    + DurationText.exact(LARGEST_TTL) + " but was " + DurationText.exact(bound));
         }
     }
 
@@ -62,7 +63,7 @@ public final class Checks {
 
     public static void notNegative(String what, Duration value) {
         if (Objects.requireNonNull(value, what).isNegative()) {
-            throw new IllegalArgumentException(what + " must not be negative but was " + value);
+            throw new IllegalArgumentException(what + " must not be negative but was " + DurationText.exact(value));
         }
     }
 
@@ -77,8 +78,13 @@ public final class Checks {
 
     private static <T extends Comparable<T>> void inRange(String what, T value, T least, T most) {
         if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
-            throw new IllegalArgumentException(what + " must be " + least + " to " + most + " but was " + value);
+            throw new IllegalArgumentException(
+                    what + " must be " + textOf(least) + " to " + textOf(most) + " but was " + textOf(value));
         }
+    }
+
+    private static String textOf(Object value) {
+        return value instanceof Duration time ? DurationText.exact(time) : value.toString();
     }
 
     private static void text(String what, String text, int longest) {

@@ -66,7 +66,7 @@ public record EngineSettings(
      * @param callbacks for loss actions, and as many again to complete futures
      * @param asyncRequests for the blocking acquire requests of asynchronous calls, and as many again for their releases, on each server
      * @param asyncSteps for the steps of asynchronous calls and undos, which never block
-     * @param renewals for each server, kind of renewal, and magnitude of its time limit
+     * @param renewals for each server, kind of renewal, and magnitude of its timeout
      * @param subscriptions for subscriptions to release signals
      */
     public record Threads(int callbacks, int asyncRequests, int asyncSteps, int renewals, int subscriptions) {}

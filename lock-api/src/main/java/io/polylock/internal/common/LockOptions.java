@@ -2,6 +2,7 @@
 package io.polylock.internal.common;
 
 import io.polylock.LockMode;
+import io.polylock.internal.support.DurationText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -47,12 +48,13 @@ public record LockOptions(
         Checks.notNegative("minimum validity", minValidity);
         Checks.notNegative("minimum hold", minHold);
         if (minHold.compareTo(Checks.LARGEST_TTL) > 0) {
-            throw new IllegalArgumentException(
-                    "the minimum hold must be at most " + Checks.LARGEST_TTL + " but was " + minHold);
+            throw new IllegalArgumentException("the minimum hold must be at most "
+                    + DurationText.exact(Checks.LARGEST_TTL) + " but was " + DurationText.exact(minHold));
         }
         maxHold.ifPresent(longest -> {
             if (longest.isNegative() || longest.isZero()) {
-                throw new IllegalArgumentException("the maximum hold must be positive but was " + longest);
+                throw new IllegalArgumentException(
+                        "the maximum hold must be positive but was " + DurationText.exact(longest));
             }
         });
     }
@@ -106,19 +108,21 @@ public record LockOptions(
     /** Refuses combinations with which no lease could be valid. */
     public void checkTogether(EngineSettings engineSettings) {
         if (renewal == Renewal.AUTOMATIC && ttl.compareTo(Checks.SMALLEST_RENEWED_TTL) < 0) {
-            throw new IllegalArgumentException("a TTL with renewal must be at least " + Checks.SMALLEST_RENEWED_TTL
-                    + " but was " + ttl + "; withoutRenewal() allows less");
+            throw new IllegalArgumentException(
+                    "a TTL with renewal must be at least " + DurationText.exact(Checks.SMALLEST_RENEWED_TTL)
+                            + " but was " + DurationText.exact(ttl) + "; withoutRenewal() allows less");
         }
         maxHold.filter(longest -> longest.compareTo(minHold) < 0).ifPresent(longest -> {
-            throw new IllegalArgumentException(
-                    "a minimum hold of " + minHold + " is longer than the maximum hold of " + longest);
+            throw new IllegalArgumentException("a minimum hold of " + DurationText.exact(minHold)
+                    + " is longer than the maximum hold of " + DurationText.exact(longest));
         });
         Duration valid = requestTtl().minusNanos(engineSettings.driftNanos(requestTtl()));
         Duration longest = maxHold.filter(hold -> hold.compareTo(valid) < 0).orElse(valid);
         if (minValidity.compareTo(longest) > 0) {
-            throw new IllegalArgumentException("a minimum validity of " + minValidity
-                    + " is not possible: with a TTL of " + requestTtl()
-                    + maxHold.map(hold -> " and a maximum hold of " + hold).orElse("") + " it is at most " + longest);
+            throw new IllegalArgumentException("a minimum validity of " + DurationText.exact(minValidity)
+                    + " is not possible: with a TTL of " + DurationText.exact(requestTtl())
+                    + maxHold.map(hold -> " and a maximum hold of " + DurationText.exact(hold))
+                            .orElse("") + " it is at most " + DurationText.exact(longest));
         }
     }
 }

@@ -13,7 +13,7 @@ public record Overtime(long longestNanos) {
 
     private static final int PARTS_OF_TIME_LIMIT = 8;
 
-    /** Returns the overtime of a manager whose requests have this time limit. */
+    /** Returns the overtime of a manager whose requests have this timeout. */
     public static Overtime of(Duration timeLimit) {
         return new Overtime(timeLimit.toNanos() / PARTS_OF_TIME_LIMIT);
     }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /**
  * The services that all calls and leases of one manager share.
  *
- * @param answerWithin the time limit of a request
+ * @param answerWithin the timeout of a request
  * @param stepPool runs the steps of asynchronous calls, which never block
  * @param callbackPool runs the loss actions of the application
  * @param futureCompleter completes the futures of the application
@@ -111,7 +111,7 @@ public record EngineContext(
         return clock.nanoTime();
     }
 
-    /** The time limit of a request that must end within this time. */
+    /** The timeout of a request that must end within this time. */
     public Duration timeLimit(long remainingNanos) {
         return remainingNanos < answerWithin.toNanos() ? Duration.ofNanos(Math.max(1, remainingNanos)) : answerWithin;
     }

@@ -21,7 +21,7 @@ final class AsyncReleases {
     /**
      * Ends a lease, and starts its release on a thread of the manager.
      *
-     * @return completes on any thread; with an unknown outcome if the release has not started within the time limit of a request, or not
+     * @return completes on any thread; with an unknown outcome if the release has not started within the timeout of a request, or not
      *     ended within three, and it then continues
      */
     static CompletableFuture<ReleaseOutcome> start(

@@ -19,7 +19,7 @@ import java.util.OptionalInt;
 /** Sends renewals to the store, in one request for several leases if the store can do that. Thread-safe. */
 final class LeaseRenewer {
 
-    /** A long time limit is at most this many times the usual one, because its request occupies a connection. */
+    /** A long timeout is at most this many times the usual one, because its request occupies a connection. */
     private static final int LONG_PER_USUAL = 15;
 
     private final EngineContext context;
@@ -28,7 +28,7 @@ final class LeaseRenewer {
         this.context = context;
     }
 
-    /** The time limits of a renewal. */
+    /** The timeouts of a renewal. */
     enum TimeLimit {
         /**
          * Covers most of the remaining validity, so that a slow store can still answer. A lease has at most one such renewal at a
@@ -61,7 +61,7 @@ final class LeaseRenewer {
         return lease.state().ttl().toNanos() / context.settings().renewal().perTtl();
     }
 
-    /** The usual time limit of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */
+    /** The usual timeout of a renewal. It is a part of the TTL, so that there is time to repeat a lost request. */
     long timeLimitNanos(ActiveLease lease) {
         return Math.min(
                 lease.state().remainingNanos(),
@@ -78,7 +78,7 @@ final class LeaseRenewer {
         return Math.min(remaining - Math.min(remaining / 4, 2 * usual), LONG_PER_USUAL * usual);
     }
 
-    /** Renews leases within the shortest of their time limits. Skips a lease that is being released or extended. */
+    /** Renews leases within the shortest of their timeouts. Skips a lease that is being released or extended. */
     Report renew(List<ActiveLease> leases, TimeLimit timeLimit) {
         List<Renewal> renewals = new ArrayList<>(leases.size());
         try {

@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>{@link #schedule} adds a lease to a batch of leases with similar TTLs that are due at about the same time.
  *   <li>When the batch is due, the timer passes the leases of each server to a queue of that server.
- *   <li>{@link LeaseRenewer} sends the renewals with a long time limit, in one request for several leases if the store can do that.
- *   <li>A lease without an answer after the usual time limit gets further renewals with that limit, on other threads. So does a lease
+ *   <li>{@link LeaseRenewer} sends the renewals with a long timeout, in one request for several leases if the store can do that.
+ *   <li>A lease without an answer after the usual timeout gets further renewals with that limit, on other threads. So does a lease
  *       that has waited in its queue for half of its remaining time. Not earlier, because a slow database would keep its row locked.
  *   <li>A renewed lease is scheduled again. After a failure a lease is scheduled sooner, until its validity ends.
  * </ol>
@@ -73,7 +73,7 @@ public final class RenewalScheduler {
     @GuardedBy("this")
     private final Map<List<Object>, RenewalQueue> queues = new HashMap<>();
 
-    /** The leases whose renewal with a long time limit is queued or in flight. */
+    /** The leases whose renewal with a long timeout is queued or in flight. */
     private final Set<ActiveLease> awaited = ConcurrentHashMap.newKeySet();
 
     /**
@@ -269,8 +269,8 @@ public final class RenewalScheduler {
     }
 
     /**
-     * Renews the leases in one request for each magnitude of their usual time limit. A lease with little remaining time, because of
-     * its maximum hold, must not shorten the time limit of the others.
+     * Renews the leases in one request for each magnitude of their usual timeout. A lease with little remaining time, because of
+     * its maximum hold, must not shorten the timeout of the others.
      */
     private void renew(List<ActiveLease> leases, RenewalQueue queue) {
         Map<Integer, List<ActiveLease>> byMagnitude = new TreeMap<>();

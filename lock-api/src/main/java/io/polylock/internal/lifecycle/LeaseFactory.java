@@ -15,6 +15,7 @@ import io.polylock.internal.queue.AttemptContext;
 import io.polylock.internal.queue.AttemptResult;
 import io.polylock.internal.queue.WaitQueues;
 import io.polylock.internal.request.RequestSender;
+import io.polylock.internal.support.DurationText;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.LockRequest;
@@ -63,8 +64,8 @@ public final class LeaseFactory {
             var unused = releaseOrUndo(sender, slot, request);
             return new AttemptResult.Failed(new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    "lock '" + slot.lockName() + "' was granted too late: its remaining validity was only " + remaining
-                            + ", so it was released"));
+                    "lock '" + slot.lockName() + "' was granted too late: its remaining validity was only "
+                            + DurationText.rounded(remaining) + ", so it was released"));
         }
         if (!lifecycle.leaseStarted(lease)) {
             var unused = releaseOrUndo(sender, slot, request);

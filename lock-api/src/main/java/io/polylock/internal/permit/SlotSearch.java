@@ -236,7 +236,7 @@ public final class SlotSearch {
         });
     }
 
-    /** The wait for a request thread counts towards the time limit. */
+    /** The wait for a request thread counts towards the timeout. */
     private List<RenewResult> sendProbe(List<Slot> slots, long endNanos) {
         Duration rest = Duration.ofNanos(endNanos - context.nanoTime());
         if (rest.isNegative() || rest.isZero()) {

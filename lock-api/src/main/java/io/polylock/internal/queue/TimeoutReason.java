@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockTimeoutException;
 import io.polylock.internal.queue.AttemptResult.Failed.Evidence;
 import io.polylock.internal.queue.AttemptResult.Obstacle;
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReadLeases;
@@ -105,9 +106,9 @@ public final class TimeoutReason {
         if (!storeAnswered && failure.isPresent() && !isStoreAtFault()) {
             return new LockBackendException(
                     failure.get().outcome(),
-                    "lock '" + name + "': the wait ended after " + waited
+                    "lock '" + name + "': the wait ended after " + DurationText.rounded(waited)
                             + " without an answer: the store is down or hangs, or the wait was shorter than a round trip; wait longer, "
-                            + "or use tryAcquire(), whose request has the full time limit ("
+                            + "or use tryAcquire(), whose request has the full timeout ("
                             + failure.get().getMessage() + ")",
                     failure.get());
         }
@@ -115,7 +116,7 @@ public final class TimeoutReason {
             return failure.orElseGet(() -> new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + name + "': the store did not answer the calls before this one in the queue within "
-                            + waited));
+                            + DurationText.rounded(waited)));
         }
         if (inspectedObstacle.orElse(obstacle) == Obstacle.OWN_REQUEST) {
             return heldByOwnRequest(name);

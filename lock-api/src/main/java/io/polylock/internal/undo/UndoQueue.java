@@ -10,6 +10,7 @@ import io.polylock.internal.common.Slot;
 import io.polylock.internal.event.EventPublisher;
 import io.polylock.internal.request.RequestSender;
 import io.polylock.internal.request.ServerLimiters;
+import io.polylock.internal.support.DurationText;
 import io.polylock.internal.support.FullHeap;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.WarningLog;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
 
 /**
  * Releases the owner tokens of requests whose outcome is unknown, so that no lock stays taken without a holder. Each
- * release is repeated until two of them were answered at least one time limit of a request apart, because the first one
+ * release is repeated until two of them were answered at least one timeout of a request apart, because the first one
  * may reach the store before the request that it undoes. Thread-safe.
  *
  * <p>Each server has its own limits. While it fails, its undos go one by one and occupy one connection. When it answers again, several go
@@ -169,7 +170,7 @@ public final class UndoQueue {
         warnings.failed(
                 "undo",
                 settings.capacity() + " undos are running already; lock '" + entry.request.name()
-                        + "' may stay locked until its TTL of " + entry.request.ttl() + " ends");
+                        + "' may stay locked until its TTL of " + DurationText.exact(entry.request.ttl()) + " ends");
     }
 
     /** The number of further undos for a server that fit into the budget of asynchronous requests. May be negative. */

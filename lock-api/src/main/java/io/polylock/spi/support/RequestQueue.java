@@ -47,7 +47,7 @@ public final class RequestQueue<C, R> {
 
     private static final int CAPACITY = 16_384;
 
-    /** The largest batch. A write has no time limit, so a batch must fit into the send buffer of a socket whose server reads nothing. */
+    /** The largest batch. A write has no timeout, so a batch must fit into the send buffer of a socket whose server reads nothing. */
     public static final int MOST_BYTES = 32 * 1024;
 
     private final Pool pool;

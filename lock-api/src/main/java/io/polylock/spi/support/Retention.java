@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi.support;
 
+import io.polylock.internal.support.DurationText;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +30,8 @@ public record Retention(Duration duration) {
     public Retention {
         Objects.requireNonNull(duration, "retention");
         if (duration.compareTo(SHORTEST) < 0 || duration.compareTo(LONGEST) > 0) {
-            throw new IllegalArgumentException("the retention must be 1 second to 30 days but was " + duration);
+            throw new IllegalArgumentException(
+                    "the retention must be 1 second to 30 days but was " + DurationText.exact(duration));
         }
     }
 

@@ -194,9 +194,9 @@ class AsyncRequestsTest {
         fixture.acquire(fixture.manager.lock("a").withTtl(Duration.ofSeconds(2)).withoutRenewal());
         fixture.acquire(fixture.manager.lock("b"));
         assertThat(fixture.failureOf(() -> manager.acquireAll(List.of("a", "b"), Duration.ofSeconds(3))))
-                .hasMessageStartingWith("lock 'b' was not free within PT3S");
+                .hasMessageStartingWith("lock 'b' was not free within 3.0 s");
         assertThat(fixture.failureOf(() -> manager.acquireAll(List.of("b", "c"), Duration.ofSeconds(3))))
-                .hasMessageStartingWith("lock 'b' was not free within PT3S");
+                .hasMessageStartingWith("lock 'b' was not free within 3.0 s");
     }
 
     @Test
@@ -210,7 +210,7 @@ class AsyncRequestsTest {
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
                 .havingCause()
-                .withMessage("lock 'a' was not free within PT1S; a lease of this lock manager has ended, "
+                .withMessage("lock 'a' was not free within 1.0 s; a lease of this lock manager has ended, "
                         + "but the store has not confirmed its release");
     }
 

@@ -210,7 +210,7 @@ class AcquireAllTest {
         assertThat(engineFixture.failureOf(() -> acquireAll(numbered(20), Duration.ofSeconds(3))))
                 .isInstanceOf(LockTimeoutException.class)
                 .hasMessage(
-                        "lock '1008' was not acquired within PT4S: earlier requests of the call used up the wait; wait longer");
+                        "lock '1008' was not acquired within 4.0 s: earlier requests of the call used up the wait; wait longer");
         assertThat(names(engineFixture.backend.acquires))
                 .as("two rounds of a blocking backend")
                 .containsExactlyInAnyOrderElementsOf(numbered(8));

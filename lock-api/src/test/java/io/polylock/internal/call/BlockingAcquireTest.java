@@ -55,7 +55,7 @@ class BlockingAcquireTest {
     void refusesANegativeWaitWithoutARequest() {
         assertThatThrownBy(() -> engineFixture.lock.acquire(Duration.ofNanos(-1)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("a wait must not be negative but was PT-0.000000001S");
+                .hasMessage("a wait must not be negative but was -0.000001 ms");
         assertThat(engineFixture.backend.acquires).isEmpty();
     }
 

@@ -181,7 +181,7 @@ class TryAcquireTest {
         DistributedLock shortTtl = engineFixture.lock.withTtl(Duration.ofMillis(299));
         assertThatThrownBy(shortTtl::tryAcquire)
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContainingAll("PT0.3S", "PT0.299S");
+                .hasMessageContainingAll("300 ms", "299 ms");
         assertThat(engineFixture.backend.acquires).isEmpty();
     }
 
@@ -197,7 +197,7 @@ class TryAcquireTest {
         DistributedLock invalid = engineFixture.lock.withMinValidity(EngineFixture.VALIDITY.plusNanos(1));
         assertThatThrownBy(invalid::tryAcquire)
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("PT29.698S");
+                .hasMessageContaining("29.698 s");
     }
 
     @Test
@@ -206,7 +206,7 @@ class TryAcquireTest {
                 engineFixture.lock.withMaxHold(Duration.ofSeconds(5)).withMinValidity(Duration.ofSeconds(6));
         assertThatThrownBy(invalid::tryAcquire)
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContainingAll("PT5S", "PT6S");
+                .hasMessageContainingAll("5 s", "6 s");
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
+import io.polylock.internal.support.DurationText;
 import io.polylock.memory.MemoryLockBackend;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ class ChecksTest {
     void refusesAnyOtherTtl(Duration ttl) {
         assertThatThrownBy(() -> Checks.ttl(ttl))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("a TTL must be PT0.01S to PT8760H but was " + ttl);
+                .hasMessage("a TTL must be 10 ms to 365 days but was " + DurationText.exact(ttl));
     }
 
     @ParameterizedTest
@@ -34,25 +35,25 @@ class ChecksTest {
     void refusesATimeLimitThatIsNotPositiveOrTooLong(Duration bound) {
         assertThatThrownBy(() -> Checks.answerWithin(bound))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("answerWithin must be positive and at most PT8760H but was " + bound);
+                .hasMessage("answerWithin must be positive and at most 365 days but was " + DurationText.exact(bound));
     }
 
     @Test
     void refusesAMaximumHoldThatIsNotPositive() {
         assertThatThrownBy(() -> LockOptions.DEFAULTS.withMaxHold(Duration.ZERO))
-                .hasMessage("the maximum hold must be positive but was PT0S");
+                .hasMessage("the maximum hold must be positive but was 0 ms");
     }
 
     @Test
     void refusesANegativeMinimumValidity() {
         assertThatThrownBy(() -> LockOptions.DEFAULTS.withMinValidity(Duration.ofNanos(-1)))
-                .hasMessage("minimum validity must not be negative but was PT-0.000000001S");
+                .hasMessage("minimum validity must not be negative but was -0.000001 ms");
     }
 
     @Test
     void refusesANegativeCloseGrace() {
         assertThatThrownBy(() -> ManagerOptions.DEFAULTS.withCloseGrace(Duration.ofNanos(-1)))
-                .hasMessage("close grace must not be negative but was PT-0.000000001S");
+                .hasMessage("close grace must not be negative but was -0.000001 ms");
     }
 
     @Test

@@ -151,7 +151,7 @@ class SlowStoreTest {
         assertThat(engineFixture.clock.join(call, Duration.ofMinutes(1))).isEqualTo(ReleaseOutcome.RELEASED);
     }
 
-    /** Applies a renewal at once, and answers after a delay, unless its time limit ends before. */
+    /** Applies a renewal at once, and answers after a delay, unless its timeout ends before. */
     private <T> Function<Supplier<T>, T> answerAfter(Duration delay) {
         return step -> {
             Duration limit = engineFixture.backend.requestsOfThread.get().stream()

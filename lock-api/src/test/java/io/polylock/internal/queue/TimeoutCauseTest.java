@@ -86,7 +86,7 @@ class TimeoutCauseTest {
         assertThat(failureOf(call, read, Duration.ZERO)).hasMessageEndingWith("; a writer held it or waited for it");
         assertThat(failureOf(call, read, WAIT))
                 .hasMessage(
-                        "lock 'orders/42' was not free within PT1S; held by readers (1); a waiting writer held back new readers");
+                        "lock 'orders/42' was not free within 1.0 s; held by readers (1); a waiting writer held back new readers");
     }
 
     @ParameterizedTest

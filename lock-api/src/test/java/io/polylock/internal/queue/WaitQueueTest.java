@@ -435,7 +435,7 @@ class WaitQueueTest {
         });
 
         assertThat(engineFixture.failureOf(() -> engineFixture.lock.acquire(wait)))
-                .hasMessageContainingAll("PT0.001S", "shorter than a round trip", "tryAcquire()", "no answer")
+                .hasMessageContainingAll("1 ms", "shorter than a round trip", "tryAcquire()", "no answer")
                 .isInstanceOfSatisfying(
                         LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
     }

@@ -55,7 +55,10 @@ public enum Product {
      * @throws IllegalArgumentException if it is invalid; the message says why and contains no password
      */
     public DatabaseUrl parse(BackendUrl url) {
-        return this == POSTGRESQL ? new PostgresUrl(url) : new MySqlUrl(url);
+        return switch (this) {
+            case POSTGRESQL -> new PostgresUrl(url);
+            case MYSQL -> new MySqlUrl(url);
+        };
     }
 
     /**
@@ -64,17 +67,24 @@ public enum Product {
      * @param server the description of the server in messages
      */
     DatabaseParts parts(OperationExecutor executor, TableSettings settings, String server) {
-        return this == POSTGRESQL
-                ? PostgresDatabase.parts(executor, settings.table(), server)
-                : MySqlDatabase.parts(executor, settings, server);
+        return switch (this) {
+            case POSTGRESQL -> PostgresDatabase.parts(executor, settings.table(), server);
+            case MYSQL -> MySqlDatabase.parts(executor, settings, server);
+        };
     }
 
     /** The name in messages. */
     String title() {
-        return this == POSTGRESQL ? "PostgreSQL" : MySqlUrl.PRODUCTS;
+        return switch (this) {
+            case POSTGRESQL -> "PostgreSQL";
+            case MYSQL -> MySqlUrl.PRODUCTS;
+        };
     }
 
     private UrlSyntax syntax() {
-        return this == POSTGRESQL ? PostgresUrl.SYNTAX : MySqlUrl.SYNTAX;
+        return switch (this) {
+            case POSTGRESQL -> PostgresUrl.SYNTAX;
+            case MYSQL -> MySqlUrl.SYNTAX;
+        };
     }
 }

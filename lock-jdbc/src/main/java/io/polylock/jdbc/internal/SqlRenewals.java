@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 
 /**
  * Renews leases, and notices a renewal that repeats one whose answer is overdue. The server may have been replaced, and the first renewal
- * would tell that only at the end of its long time limit. Thread-safe.
+ * would tell that only at the end of its long timeout. Thread-safe.
  */
 public final class SqlRenewals implements BatchRenewal {
 
@@ -72,7 +72,7 @@ public final class SqlRenewals implements BatchRenewal {
         return byMode(requests, (batch, deadline) -> batches(deadline).probeAll(batch, deadline));
     }
 
-    /** Gives the leases of each mode a batch of their own, one after the other, within the shortest time limit of all. */
+    /** Gives the leases of each mode a batch of their own, one after the other, within the shortest timeout of all. */
     private static List<RenewResult> byMode(
             List<LockRequest> requests, BiFunction<List<LockRequest>, Deadline, List<RenewResult>> send) {
         Deadline deadline = Deadline.in(requests.stream()

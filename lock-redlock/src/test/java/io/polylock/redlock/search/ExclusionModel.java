@@ -131,7 +131,7 @@ record ExclusionModel(Set<ExclusionModel.Rule> dropped) implements FactSearch.Mo
     private void regain(int node, Facts<Fact> state, BiConsumer<String, Facts<Fact>> events) {
         Effect join = effect(state, node, Owner.HOLDER, Request.JOIN);
         Facts<Fact> taken = join.owner() == Owner.HOLDER ? state.with(Fact.HAS_THE_LOCK, node) : state;
-        events.accept("a join arrives after its time limit", taken);
+        events.accept("a join arrives after its timeout", taken);
         if (!state.has(Fact.JOINED, node)) {
             Facts<Fact> joined = (join.wasFree() ? taken.with(Fact.WAS_FREE, node) : taken).with(Fact.JOINED, node);
             events.accept(

@@ -101,7 +101,7 @@ record RevocationModel(Set<RevocationModel.Rule> dropped) implements FactSearch.
         Effect join = LockTable.effect(owner(state, node), Owner.HOLDER, Request.JOIN);
         Facts<Fact> joined = withOwner(state, node, join.owner());
         if (state.has(Fact.JOIN_GIVEN_UP, node)) {
-            events.accept("the join arrives after its time limit", joined.without(Fact.JOIN_GIVEN_UP, node));
+            events.accept("the join arrives after its timeout", joined.without(Fact.JOIN_GIVEN_UP, node));
         }
         if (state.has(Fact.JOIN_SENT, node)) {
             Facts<Fact> givenUp = ended(state, node);

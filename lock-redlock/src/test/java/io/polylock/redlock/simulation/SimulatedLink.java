@@ -83,7 +83,7 @@ final class SimulatedLink implements LockBackend {
         disconnections--;
     }
 
-    /** The future fails at the time limit. The request may still arrive after that. */
+    /** The future fails at the timeout. The request may still arrive after that. */
     private <T> CompletableFuture<T> send(LockRequest request, Supplier<T> operation) {
         if (!node.isUp() && client.random.get().nextBoolean()) {
             return CompletableFuture.failedFuture(refused);

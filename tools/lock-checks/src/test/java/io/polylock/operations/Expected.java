@@ -23,12 +23,12 @@ record Expected(Forgotten forgotten, Duration window, Duration longestWait, int 
     /** An asynchronous replica can also lack what was written just before the procedure. */
     private static final Duration LAG = Duration.ofSeconds(1);
 
-    /** A little less than the three quarters of the default time limit that a quorum gives to its first step. */
+    /** A little less than the three quarters of the default timeout that a quorum gives to its first step. */
     private static final Duration TIME_LIMIT = Duration.ofMillis(1_400);
 
     enum Tries {
         MAY_FAIL,
-        /** A busy machine may make a call run into its time limit. The longest wait bounds that. */
+        /** A busy machine may make a call run into its timeout. The longest wait bounds that. */
         MAY_TIME_OUT
     }
 

@@ -11,7 +11,7 @@ import java.util.function.IntUnaryOperator;
 /** A database primary whose synchronous replica can acknowledge late. */
 final class LaggingDeployment implements Deployment {
 
-    /** Twice the default time limit of a request. */
+    /** Twice the default timeout of a request. */
     static final Duration LAG = Duration.ofSeconds(4);
 
     /** Longer than the TTL, so that only renewals which were answered late can keep a lease. */
@@ -33,7 +33,7 @@ final class LaggingDeployment implements Deployment {
         return link.port();
     }
 
-    /** Every commit succeeds, but only after the time limit of its request. */
+    /** Every commit succeeds, but only after the timeout of its request. */
     void lag(Trial trial, Duration length) {
         links.forEach(link -> link.delayBy(LAG));
         trial.openClient();

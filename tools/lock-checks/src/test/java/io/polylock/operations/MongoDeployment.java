@@ -35,7 +35,7 @@ final class MongoDeployment implements Deployment {
         });
     }
 
-    /** Each write takes longer than the default time limit of a request. */
+    /** Each write takes longer than the default timeout of a request. */
     void lag(Trial trial, Duration length) {
         servers.delaySecondaries(Duration.ofSeconds(4));
         trial.openClient();

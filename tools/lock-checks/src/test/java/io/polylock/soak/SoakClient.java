@@ -121,7 +121,7 @@ final class SoakClient implements Runnable {
         UnaryOperator<DistributedLock> options =
                 random.nextInt(4) == 0 ? lock -> renewed.apply(lock).withoutRenewal() : renewed;
         DistributedLock lock = options.apply(manager.lock(anyName()));
-        // without a wait, each of several locks has its own time limit, so such a call has no deadline to check
+        // without a wait, each of several locks has its own timeout, so such a call has no deadline to check
         return switch (random.nextInt(wait.isZero() ? 1 : 0, 8)) {
             case 0 -> {
                 Leases all = manager.acquireAll(List.of(lock.name(), anyName()), wait, options);

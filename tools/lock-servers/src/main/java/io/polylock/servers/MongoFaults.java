@@ -107,7 +107,7 @@ public final class MongoFaults extends DatabaseFaults {
         }
     }
 
-    /** The server sets time limits by a cached clock. Until that has followed a jump forward, they have passed at once. */
+    /** The server sets timeouts by a cached clock. Until that has followed a jump forward, they have passed at once. */
     private boolean hasNoticedTheJump() {
         return server.admin().call(client -> {
             try {
@@ -152,7 +152,7 @@ public final class MongoFaults extends DatabaseFaults {
                     setValidator("{absent: {$exists: true}}");
                     states().atEnd(() -> setValidator("{}"));
                 }),
-                failingWrites("a user without the right to write", 13),
+                failingWrites("a user without the privilege to write", 13),
                 failingWrites("a full disk", 14_031));
         // MongoDB can block writes from 6.0 on.
         return server.admin("{listCommands: 1}").contains("setUserWriteBlockMode") ? all : all.subList(1, all.size());

@@ -30,7 +30,7 @@ final class MySqlRefusals {
 
     /**
      * Only MariaDB gets locked rows and a locked table. MySQL lets a statement wait for at least a second, so a request
-     * with a shorter time limit is not refused: its outcome is unknown.
+     * with a shorter timeout is not refused: its outcome is unknown.
      */
     List<Intervention> all() {
         List<Intervention> all = new ArrayList<>(List.of(
@@ -39,7 +39,7 @@ final class MySqlRefusals {
                 states.state(
                         "a locked account", "ALTER USER polylock ACCOUNT LOCK", "ALTER USER polylock ACCOUNT UNLOCK"),
                 states.state(
-                        "a user without the right to write",
+                        "a user without the privilege to write",
                         "REVOKE INSERT, UPDATE, DELETE ON polylock.* FROM polylock",
                         "GRANT INSERT, UPDATE, DELETE ON polylock.* TO polylock"),
                 states.state(

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * The setting {@code POLYLOCK_MYSQL_DRIVER} selects the subprotocol of the URLs: {@code mariadb}, the default, or {@code
  * mysql}. The Maven profile {@code mysql} adds the artifact and both drivers to the tests.
  *
- * <p>Clients use the ordinary user {@code polylock}, which has all rights on the database of the same name and no
+ * <p>Clients use the ordinary user {@code polylock}, which has all privileges on the database of the same name and no
  * others. The server and its files are gone after {@link #close()}, or when the JVM ends, also if it is killed.
  * Thread-safe.
  */
@@ -112,7 +112,7 @@ public final class MySqlServer implements LockServer {
     }
 
     /**
-     * The URL for the user {@code guarded}, which has the rights of {@code polylock} and needs a password.
+     * The URL for the user {@code guarded}, which has the privileges of {@code polylock} and needs a password.
      *
      * @param password {@link #PASSWORD}, or a wrong one
      */

@@ -36,7 +36,7 @@ final class PostgresRefusals {
                         "ALTER ROLE polylock CONNECTION LIMIT 0",
                         "ALTER ROLE polylock CONNECTION LIMIT -1"),
                 states.state(
-                        "a role without the right to log in",
+                        "a role without the privilege to log in",
                         "ALTER ROLE polylock NOLOGIN",
                         "ALTER ROLE polylock LOGIN"),
                 states.state(

@@ -200,7 +200,7 @@ class PostgresFaultsIT {
         Map<String, String> states = Map.of(
                 "a standby", "25006",
                 "a role with a connection limit of 0", "53300",
-                "a role without the right to log in", "28000",
+                "a role without the privilege to log in", "28000",
                 "a role without permission", "42501",
                 "a missing table", "42P01",
                 "a table with a missing column", "42703",

@@ -9,7 +9,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Runs statements without parameters, within the time limit that the connection has. */
+/** Runs statements without parameters, within the timeout that the connection has. */
 public final class PlainSql {
 
     /** The SQL states of a missing feature, privilege or setting, of a syntax error, and the general one of MySQL. */

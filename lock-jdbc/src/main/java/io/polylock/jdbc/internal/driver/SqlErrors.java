@@ -39,7 +39,7 @@ public final class SqlErrors {
     private static final String UNABLE_TO_CONNECT = "08001";
 
     private static final String LAG =
-            "; if its commits wait for a replica that lags, raise the time limit of requests (ManagerOptions.withAnswerWithin)";
+            "; if its commits wait for a replica that lags, raise the timeout of requests (ManagerOptions.withAnswerWithin)";
 
     private static final String OWN_THREADS =
             "; the backend connects on its own threads, so if the data source selects a database by the"
@@ -144,7 +144,7 @@ public final class SqlErrors {
 
     public LockBackendException deadlinePassed() {
         return new LockBackendException(
-                Outcome.NOT_APPLIED, "the time limit had passed before anything was sent to " + server);
+                Outcome.NOT_APPLIED, "the timeout had passed before anything was sent to " + server);
     }
 
     public LockBackendException noAnswer() {

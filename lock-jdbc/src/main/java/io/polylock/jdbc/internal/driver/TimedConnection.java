@@ -15,7 +15,7 @@ public record TimedConnection(Connection jdbc, Deadline deadline) {
         jdbc.setNetworkTimeout(Runnable::run, Math.max(1, deadline.remainingMillis()));
     }
 
-    /** Runs commands that belong to no operation, with a time limit of their own. After a failure the connection must be closed. */
+    /** Runs commands that belong to no operation, with a timeout of their own. After a failure the connection must be closed. */
     public static <T> T probe(Connection connection, SqlSupplier<T> commands) throws SQLException {
         int networkTimeout = connection.getNetworkTimeout();
         connection.setNetworkTimeout(Runnable::run, PROBE_MILLIS);

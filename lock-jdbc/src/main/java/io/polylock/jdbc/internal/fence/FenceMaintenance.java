@@ -48,7 +48,7 @@ public final class FenceMaintenance {
         this.connections = connections;
     }
 
-    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. */
+    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the privilege to create one. */
     public void createTable() {
         try {
             connections.use(connection -> withAutoCommit(connection, this::createTable));

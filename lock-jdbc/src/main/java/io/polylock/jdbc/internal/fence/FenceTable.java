@@ -54,7 +54,10 @@ public interface FenceTable {
                         Outcome.REFUSED,
                         "the fence needs PostgreSQL, MySQL or MariaDB, but the database is another product;"
                                 + " compare the fencing token in each write instead"));
-        return product == Product.POSTGRESQL ? new PostgresFenceTable(name) : new MySqlFenceTable(name);
+        return switch (product) {
+            case POSTGRESQL -> new PostgresFenceTable(name);
+            case MYSQL -> new MySqlFenceTable(name);
+        };
     }
 
     /** Locks the rows and raises their tokens. Creates missing rows. */

@@ -42,7 +42,7 @@ public record Node(
         WITH_REPLICA
     }
 
-    /** Asks the server of a connection. Needs no rights. */
+    /** Asks the server of a connection. Needs no privileges. */
     public interface Reader {
         Node read(Connection connection, LockClock clock) throws SQLException;
     }

@@ -17,7 +17,7 @@ final class BinaryLog {
 
     private BinaryLog() {}
 
-    /** Returns the remedy. The filters of the server are only visible with the right REPLICATION CLIENT. */
+    /** Returns the remedy. The filters of the server are only visible with the privilege REPLICATION CLIENT. */
     static Optional<String> omission(Connection connection, String database) throws SQLException {
         var settings = MySqlNode.show(connection, SETTINGS);
         if (!"ON".equals(settings.get("log_bin"))) {

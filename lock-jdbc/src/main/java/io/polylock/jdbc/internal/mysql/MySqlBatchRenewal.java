@@ -79,7 +79,7 @@ final class MySqlBatchRenewal implements BatchStatements {
 
     /**
      * Fails if a row is locked. A repeated renewal that waited for it would commit right after the first one, and would keep the row locked
-     * beyond its own time limit while a replica lags.
+     * beyond its own timeout while a replica lags.
      */
     @Override
     public void beforeRepetition(List<LockRequest> requests, Deadline deadline) {

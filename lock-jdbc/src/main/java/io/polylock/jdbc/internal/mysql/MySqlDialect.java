@@ -33,7 +33,7 @@ final class MySqlDialect implements Dialect {
             DriverValue.of("com.mysql.cj.MysqlConnection", "getId"),
             DriverValue.of("org.mariadb.jdbc.Connection", "getThreadId"));
 
-    /** Needs no right, because each user sees its own sessions. */
+    /** Needs no privilege, because each user sees its own sessions. */
     private static final String RUNNING =
             "SELECT ID, TIME, INFO FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO IS NOT NULL";
 

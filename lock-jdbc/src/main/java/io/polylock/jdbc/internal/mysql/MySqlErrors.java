@@ -88,7 +88,7 @@ public final class MySqlErrors {
         return CONFLICT.contains(number(failure));
     }
 
-    /** A session stays on its server, and keeps the rights on its database that it had at its start. */
+    /** A session stays on its server, and keeps the privileges on its database that it had at its start. */
     static boolean needsNewSession(Throwable failure) {
         return READ_ONLY.contains(number(failure))
                 || NO_RIGHT.contains(number(failure))
@@ -139,8 +139,8 @@ public final class MySqlErrors {
     private static Optional<String> refusal(int number, String reason, String table) {
         if (NO_RIGHT.contains(number)) {
             return Optional.of(
-                    "does not grant this user the rights that locks need (SELECT, INSERT, UPDATE and DELETE on " + table
-                            + ", and CREATE if there is no table)" + reason);
+                    "does not grant this user the privileges that locks need (SELECT, INSERT, UPDATE and DELETE on "
+                            + table + ", and CREATE if there is no table)" + reason);
         }
         if (WRONG_STRUCTURE.contains(number)) {
             return Optional.of(wrongStructure(table, reason));

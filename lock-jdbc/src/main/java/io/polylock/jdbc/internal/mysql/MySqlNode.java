@@ -89,7 +89,7 @@ final class MySqlNode {
         return show(connection, "SHOW GLOBAL VARIABLES LIKE 'wsrep_on'").containsValue("ON");
     }
 
-    /** The table of members would need a right. */
+    /** The table of members would need a privilege. */
     private static boolean hasMajority(Connection connection) throws SQLException {
         try {
             PlainSql.execute(

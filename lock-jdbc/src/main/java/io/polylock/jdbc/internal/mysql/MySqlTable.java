@@ -167,7 +167,7 @@ final class MySqlTable {
         checked = Optional.empty();
     }
 
-    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. Returns whether it sent one. */
+    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the privilege to create one. Returns whether it sent one. */
     boolean create(TimedConnection connection) throws SQLException {
         if (structure(connection).exists()) {
             return false;

@@ -161,7 +161,7 @@ public final class MySqlUrl implements DatabaseUrl {
                 "jdbc:" + driverUrl.subprotocol() + ":" + place, driver.className(), properties, null, null);
     }
 
-    /** The second timeout limits the login. Each request replaces it by its own time limit. */
+    /** The second timeout limits the login. Each request replaces it by its own timeout. */
     private static Map<String, String> oneAttempt(int millis) {
         return Map.of(
                 "connectTimeout",

@@ -48,7 +48,7 @@ final class SharedWrites {
     /** Few sizes, because a connection keeps few prepared statements. */
     private static final List<Integer> ROWS = List.of(2, 8, MOST_ROWS);
 
-    /** A request with a very short time limit must not have the statement of the others cancelled. */
+    /** A request with a very short timeout must not have the statement of the others cancelled. */
     private static final Duration LEAST_WAIT = Duration.ofMillis(250);
 
     /** A repeated acquire finds its own lease, so each answer is right. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Runs the operations on MySQL and MariaDB. Their URLs, sessions, errors, time limits and polled release signals belong here, and the text
+ * Runs the operations on MySQL and MariaDB. Their URLs, sessions, errors, timeouts and polled release signals belong here, and the text
  * of the statements in {@code sql}.
  */
 @NullMarked

@@ -92,7 +92,7 @@ public final class BorrowedConnection {
 
     /**
      * Lets {@link #giveBack} close the connection, and the own pool replace the others. Only a new connection finds the new primary after a
-     * failover, or gets rights that were granted meanwhile.
+     * failover, or gets privileges that were granted meanwhile.
      */
     public void markOutdated() {
         outdated = true;

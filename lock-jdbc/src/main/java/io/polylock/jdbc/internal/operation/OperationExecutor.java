@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * Runs each operation on its own connection and within its time limit. Uses a worker thread unless the backend's own pool has an idle
+ * Runs each operation on its own connection and within its timeout. Uses a worker thread unless the backend's own pool has an idle
  * connection without TLS, because another {@code DataSource} may return the connection of the caller's transaction, and {@code getConnection()} may
  * block past the deadline and ignore interrupts. The own pool needs no worker thread, which would delay each operation by two thread
  * switches. Thread-safe.

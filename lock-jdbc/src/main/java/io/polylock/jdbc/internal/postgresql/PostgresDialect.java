@@ -27,12 +27,12 @@ import java.util.Set;
  * The connections of PostgreSQL. Thread-safe.
  *
  * <p>A statement that the server rolled back is repeated in a transaction, once for each {@link RetryStrategy}: in {@code READ COMMITTED}
- * after a serialization failure or a deadlock, with the role of the login after a missing right, and as {@code READ WRITE} in a read-only
+ * after a serialization failure or a deadlock, with the role of the login after a missing privilege, and as {@code READ WRITE} in a read-only
  * session. If the server itself is read-only, the connection is closed instead.
  */
 final class PostgresDialect implements Dialect {
 
-    /** Needs no right, because each role sees its own sessions. */
+    /** Needs no privilege, because each role sees its own sessions. */
     private static final String RUNNING =
             """
             SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
@@ -62,7 +62,7 @@ final class PostgresDialect implements Dialect {
         PostgresSession.execute(connection, "");
     }
 
-    /** Its time limit is the driver's {@code cancelSignalTimeout}. */
+    /** Its timeout is the driver's {@code cancelSignalTimeout}. */
     @Override
     public Optional<SqlAction> cancellation(Connection connection) throws SQLException {
         return PostgresSession.driver(connection).map(driver -> driver.getQueryExecutor()::sendQueryCancel);
@@ -106,7 +106,7 @@ final class PostgresDialect implements Dialect {
         }
     }
 
-    /** A refusal may have its cause in the table or in the rights of the user, so they are read again. */
+    /** A refusal may have its cause in the table or in the privileges of the user, so they are read again. */
     @Override
     public LockBackendException statementFailed(Throwable failure) {
         LockBackendException converted = errors.statementFailed(failure);

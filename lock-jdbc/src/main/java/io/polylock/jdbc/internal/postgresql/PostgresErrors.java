@@ -73,7 +73,7 @@ public final class PostgresErrors {
             case "3D000" -> Optional.of("has no such database");
             case "22021", "22P05" ->
                 Optional.of("stores text in an encoding that cannot represent every lock name (use UTF8)");
-            case PERMISSION_DENIED -> Optional.of("does not grant this user the right to connect");
+            case PERMISSION_DENIED -> Optional.of("does not grant this user the privilege to connect");
             default -> Optional.empty();
         };
     }
@@ -131,14 +131,15 @@ public final class PostgresErrors {
                 Optional.of("has a table " + table + " with the wrong structure" + reason
                         + "; rename it, then this creates the right one:\n" + TableCreation.statement(table));
             case PERMISSION_DENIED ->
-                Optional.of("does not grant this user the rights that locks need (SELECT, INSERT, UPDATE and DELETE on "
-                        + table + ")" + reason);
+                Optional.of(
+                        "does not grant this user the privileges that locks need (SELECT, INSERT, UPDATE and DELETE on "
+                                + table + ")" + reason);
             default -> permanent(state).map(message -> message + reason);
         };
     }
 
     /**
-     * The error for a role without the right to create the table.
+     * The error for a role without the privilege to create the table.
      *
      * @param role the current role, quoted as in a statement
      */
@@ -146,7 +147,7 @@ public final class PostgresErrors {
         return general.refused(
                 "does not permit " + role + " to create the table " + table + reason(failure)
                         + "; this grants it: GRANT CREATE ON SCHEMA " + table.quotedSchema() + " TO " + role
-                        + "; or run this as a role that has the right, and grant " + role
+                        + "; or run this as a role that has the privilege, and grant " + role
                         + " SELECT, INSERT, UPDATE and DELETE on the table:\n" + TableCreation.statement(table),
                 failure);
     }
@@ -158,8 +159,9 @@ public final class PostgresErrors {
     }
 
     LockBackendException mayNotNotify() {
-        return general.refused("does not grant this user the rights that release signals need (EXECUTE on pg_notify,"
-                + " pg_advisory_lock, pg_advisory_unlock and pg_try_advisory_xact_lock_shared)");
+        return general.refused(
+                "does not grant this user the privileges that release signals need (EXECUTE on pg_notify,"
+                        + " pg_advisory_lock, pg_advisory_unlock and pg_try_advisory_xact_lock_shared)");
     }
 
     /** Whether the credentials are wrong or missing, or the server has no connection left. */
@@ -167,7 +169,7 @@ public final class PostgresErrors {
         return isRejectedLogin(e) || List.of("28000", "28P01", "53300").contains(String.valueOf(e.getSQLState()));
     }
 
-    /** Whether the user lacks a right. */
+    /** Whether the user lacks a privilege. */
     static boolean isPermissionDenied(Throwable failure) {
         return hasState(failure, PERMISSION_DENIED);
     }

@@ -58,7 +58,7 @@ final class PostgresTable {
      * The answer of the server.
      *
      * @param unlogged the table, a partition of it or the table of its view, that is empty after a crash
-     * @param mayNotify whether the user has the rights that release signals need
+     * @param mayNotify whether the user has the privileges that release signals need
      * @param ownerLength the limit of the column {@code owner}, or 0 if it has none
      */
     private record Properties(Optional<String> unlogged, boolean mayNotify, int ownerLength) {
@@ -121,7 +121,7 @@ final class PostgresTable {
         }
     }
 
-    /** Whether the user has the rights that release signals need. True until the properties are known. */
+    /** Whether the user has the privileges that release signals need. True until the properties are known. */
     boolean mayNotify() {
         return known.map(Properties::mayNotify).orElse(true);
     }

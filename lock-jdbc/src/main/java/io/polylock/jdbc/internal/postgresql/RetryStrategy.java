@@ -10,7 +10,7 @@ enum RetryStrategy {
     UNCHANGED(""),
     /** For a session that is read-only by default. */
     READ_WRITE("SET TRANSACTION READ WRITE"),
-    /** For a session in which the application has set a role without rights on the table. */
+    /** For a session in which the application has set a role without privileges on the table. */
     LOGIN_ROLE("SET LOCAL ROLE NONE"),
     /** Repeats the statement without its notification, because the notification queue of the server is full. */
     WITHOUT_NOTIFICATION("");

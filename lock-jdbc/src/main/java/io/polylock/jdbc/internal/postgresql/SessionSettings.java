@@ -20,7 +20,7 @@ import org.postgresql.util.PGobject;
  *
  * <ul>
  *   <li>{@code lock_timeout}: each statement sets its own, but only after it has locked the table, and a migration may keep the table
- *       locked. Shorter than the time limit of a request, by default 2 s, so that the request fails with the outcome "not applied".
+ *       locked. Shorter than the timeout of a request, by default 2 s, so that the request fails with the outcome "not applied".
  *   <li>{@code enable_seqscan}: the server keeps the plans of statements. If it made them when the table had only a few rows, it would read
  *       the whole table for each lock, until autovacuum has analyzed the table again.
  *   <li>{@code jit}: up to PostgreSQL 17, {@code enable_seqscan = off} adds a very high cost to a scan that cannot be avoided, and the

@@ -41,7 +41,7 @@ final class TableCreation {
         return new SchemaFile("polylock.sql", "public.polylock").statement(table.quoted());
     }
 
-    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the right to create one. */
+    /** Sends no CREATE if there is a table, because even IF NOT EXISTS needs the privilege to create one. */
     void run() {
         Deadline deadline = Deadline.in(TIME_LIMIT);
         Found before = find(deadline);

@@ -41,7 +41,7 @@ public final class RowTurns<R> {
         R run(TimedConnection connection, LockRequest request) throws SQLException;
     }
 
-    /** A request, and the end of its time limit. */
+    /** A request, and the end of its timeout. */
     record Call(LockRequest request, Deadline deadline) {
 
         String name() {

@@ -37,7 +37,7 @@ public final class StatementQueue<R> {
     private static final int FIXED_BYTES = 96;
 
     /**
-     * A statement for requests of one mode with different {@linkplain Decision#subject subjects}, whose time limits are the time that they
+     * A statement for requests of one mode with different {@linkplain Decision#subject subjects}, whose timeouts are the time that they
      * have left. Returns its decisions by subject. A request without one is undecided.
      */
     public interface SharedStatement<R> {

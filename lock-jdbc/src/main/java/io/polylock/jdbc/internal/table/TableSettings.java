@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.support.Retention;
 import java.time.Duration;
 import java.util.Objects;
@@ -24,7 +25,8 @@ public record TableSettings(LockTable table, Retention retention, Duration pollI
     public TableSettings {
         Objects.requireNonNull(pollInterval, "pollInterval");
         if (pollInterval.compareTo(SHORTEST_POLL_INTERVAL) < 0 || pollInterval.compareTo(LONGEST_POLL_INTERVAL) > 0) {
-            throw new IllegalArgumentException("the poll interval must be 5 ms to 5 s but was " + pollInterval);
+            throw new IllegalArgumentException(
+                    "the poll interval must be 5 ms to 5 s but was " + DurationText.exact(pollInterval));
         }
     }
 

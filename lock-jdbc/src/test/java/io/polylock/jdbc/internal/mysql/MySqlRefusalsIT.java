@@ -104,7 +104,7 @@ class MySqlRefusalsIT {
         assertThat(Internals.deleteIdleRows(backend, Duration.ZERO)).isEqualTo(1);
     }
 
-    /** A session keeps the rights on its database that it had at its start. */
+    /** A session keeps the privileges on its database that it had at its start. */
     @Test
     void aRunningBackendGetsRightsThatWereGrantedAfterItHadConnected() {
         DATABASE.execute(

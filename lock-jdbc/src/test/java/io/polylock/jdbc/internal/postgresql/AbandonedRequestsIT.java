@@ -129,7 +129,7 @@ class AbandonedRequestsIT {
                     LockBackendException failure = failure(backend, request.withAnswerWithin(SHORT));
                     if (failure != null && failure.outcome() == Outcome.UNKNOWN) {
                         unknown.add(request);
-                    } else if (failure != null) { // there was no connection within the time limit
+                    } else if (failure != null) { // there was no connection within the timeout
                         assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
                         assertThat(admin.ask("SELECT count(*) FROM public.polylock WHERE name = '"
                                         + request.name().value() + "'"))

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Creation of the lock table by roles with and without the right to do it. */
+/** Creation of the lock table by roles with and without the privilege to do it. */
 class TableCreationIT {
 
     private static final int SERVICES = 8;

@@ -55,7 +55,7 @@ public record ReplicaAcknowledgement(int count, Duration within) {
             throw unknown(
                     place,
                     reply + " of " + count + " replicas acknowledged it within " + millis
-                            + " ms (if they lag, raise replicasWithin and the time limit of requests)");
+                            + " ms (if they lag, raise replicasWithin and the timeout of requests)");
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
 /**
- * One request to Redis, which is executed once, with or without a waiting thread. Its time limit starts then.
+ * One request to Redis, which is executed once, with or without a waiting thread. Its timeout starts then.
  *
  * @param parser translates the reply, given the address of the server for messages. It must not block
  * @param <T> the answer

@@ -34,7 +34,7 @@ import java.util.function.Function;
  *       reaches a quorum. It comes from sentinels that were set up anew; otherwise from a sentinel that was cut off.
  * </ol>
  *
- * <p>The sentinels are asked again at most every 200 ms, and for at most half of a request's time limit. Until they have answered,
+ * <p>The sentinels are asked again at most every 200 ms, and for at most half of a request's timeout. Until they have answered,
  * nothing is sent to the suspected server, because a master that restarted without data would grant locks that others hold. A
  * request with too little time to ask all of them is not applied. If none answers, the known server is used, and they are asked
  * again after a second.

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.signal;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -11,7 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * The channel, the listener and the threads of a backend's subscriber. Its tasks may block, and run one after another. Their
- * exceptions are ignored, and so are new tasks after the backend was closed. Thread-safe.
+ * exceptions are logged. New tasks are ignored after the backend was closed. Thread-safe.
  *
  * @param channel the name of a channel that no other backend uses
  */
@@ -41,11 +43,11 @@ public record SignalContext(
 
     /** Runs a task as soon as possible, also if the backend is closed in the meantime. */
     public void execute(Runnable task) {
-        Runnable silent = new FutureTask<>(task, true);
+        Runnable logged = logging(task);
         try {
-            tasks().execute(silent);
+            tasks().execute(logged);
         } catch (RejectedExecutionException closedOrNoThread) {
-            threads.after(Duration.ZERO, tasks(), silent);
+            threads.after(Duration.ZERO, tasks(), logged);
         }
     }
 
@@ -55,7 +57,7 @@ public record SignalContext(
      * @throws RejectedExecutionException if the timer has no thread
      */
     public Scheduled after(Duration delay, Runnable task) {
-        FutureTask<?> cancellable = new FutureTask<>(task, true);
+        FutureTask<?> cancellable = new FutureTask<>(logging(task), true);
         Optional<Scheduled> timer = threads.after(delay, tasks(), cancellable);
         if (timer.isEmpty() && !threads.isClosed()) {
             throw new RejectedExecutionException("the JVM cannot start a thread");
@@ -68,6 +70,11 @@ public record SignalContext(
 
     public long nanoTime() {
         return threads.clock().nanoTime();
+    }
+
+    /** Tasks that meet the closed backend fail as a matter of course, so the level is DEBUG. */
+    private static Runnable logging(Runnable task) {
+        return () -> BestEffort.isolate(Level.DEBUG, "a task for release signals failed", task);
     }
 
     private Executor tasks() {

@@ -191,7 +191,7 @@ public final class RedissonInternals {
         return config.isClusterConfig();
     }
 
-    /** How long an {@code RLock} waits for its replicas. At least 1 ms, because 0 means no time limit to the server. */
+    /** How long an {@code RLock} waits for its replicas. At least 1 ms, because 0 means no timeout to the server. */
     public Duration replicasWithin() {
         return Duration.ofMillis(Math.max(1, config.getSlavesSyncTimeout()));
     }
@@ -264,7 +264,7 @@ public final class RedissonInternals {
      * master as that of all. A batch cannot carry the text of a script: Redisson would replace it by the digest, also after the server
      * has lost the script.
      *
-     * @param replicaWithin the time limit of a {@code WAIT} that follows the scripts on the same connection
+     * @param replicaWithin the timeout of a {@code WAIT} that follows the scripts on the same connection
      */
     public List<Sent> sendDigests(List<ScriptRequest> requests, Deadline deadline, Optional<Duration> replicaWithin) {
         CommandBatchService batch = executor()

@@ -28,7 +28,7 @@ record RetrySchedule(Deadline end, int retries) {
         return new RetrySchedule(end, retries);
     }
 
-    /** The time limit of an attempt. That of the last one is the remaining time, because Redisson's timers are late. */
+    /** The timeout of an attempt. That of the last one is the remaining time, because Redisson's timers are late. */
     Duration delay(int attempt) {
         long left = timeoutMillis(end);
         return Duration.ofMillis(attempt < retries ? Math.min(left, plannedMillis(attempt)) : left);

@@ -14,7 +14,7 @@ import org.redisson.client.RedisConnection;
 
 /**
  * Detects a server that expects TLS while the client does not use it, the other way round, or a client certificate. Such a server closes the
- * connection before its first answer, or does not answer the TLS handshake. Redisson alone would wait until the time limit for
+ * connection before its first answer, or does not answer the TLS handshake. Redisson alone would wait until the timeout for
  * the connection ends, and report no reason. Thread-safe.
  */
 final class HandshakeMonitor implements NettyHook {

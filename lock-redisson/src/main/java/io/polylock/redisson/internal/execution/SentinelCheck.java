@@ -99,7 +99,7 @@ public final class SentinelCheck {
         return CompletableFuture.anyOf(first, all);
     }
 
-    /** Redisson does not need the command, so a user of the sentinels may lack the right to it. */
+    /** Redisson does not need the command, so a user of the sentinels may lack the privilege to it. */
     private boolean isForbidden(Poll poll) {
         boolean forbidden = poll.answers.stream().anyMatch(answer -> answer.handle((view, failure) ->
                         failure != null && RedissonErrors.of(place, failure).outcome() == Outcome.REFUSED)

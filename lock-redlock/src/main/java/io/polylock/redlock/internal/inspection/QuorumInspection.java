@@ -31,7 +31,7 @@ import java.util.function.BiFunction;
  *
  * <p>Every request needs answers from a majority. The holder is unknown if the nodes of an owner are a majority only together with those
  * that do not answer or have lost their data. {@link #inspect} and {@link #list} then ask again for about 250 ms before they fail, because
- * an acquisition or a release may be in progress. Locks that do not fit into the time limit of a page come on the next one.
+ * an acquisition or a release may be in progress. Locks that do not fit into the timeout of a page come on the next one.
  */
 public final class QuorumInspection implements Inspection {
 

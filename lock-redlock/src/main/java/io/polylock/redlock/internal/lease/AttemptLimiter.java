@@ -52,7 +52,7 @@ public final class AttemptLimiter {
         this.attempt = attempt;
     }
 
-    /** Starts an attempt when there is room. The wait for that counts towards the time limit of the request. */
+    /** Starts an attempt when there is room. The wait for that counts towards the timeout of the request. */
     public CompletableFuture<Acquisition> submit(LockRequest request) {
         opened();
         return Futures.started(() -> limit == NO_LIMIT ? start(request) : enqueue(request))

@@ -3,6 +3,7 @@ package io.polylock.redlock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.DurationText;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.redlock.internal.lease.QuorumDecision.Purpose;
 import io.polylock.redlock.internal.lease.QuorumDecision.Verdict;
@@ -189,7 +190,8 @@ public final class QuorumAcquire {
         return switch (refused.reason()) {
             case FORGOTTEN -> Optional.of("it has lost its data since it joined");
             case AHEAD_OF_CLOCK ->
-                Optional.of("its clock is more than " + rules.maxSkew() + " (maxSkew) behind that of another node");
+                Optional.of("its clock is more than " + DurationText.exact(rules.maxSkew())
+                        + " (maxSkew) behind that of another node");
             case NOT_OWNER, OUTDATED -> Optional.empty();
         };
     }

@@ -29,8 +29,8 @@ public final class NodeThreads {
     /**
      * Starts a request.
      *
-     * @param answerWithin the time limit, which includes the wait for a thread
-     * @param request receives the part of the time limit that is left when it starts
+     * @param answerWithin the timeout, which includes the wait for a thread
+     * @param request receives the part of the timeout that is left when it starts
      */
     public <T> CompletableFuture<T> start(Duration answerWithin, Function<Duration, T> request) {
         long start = clock.nanoTime();

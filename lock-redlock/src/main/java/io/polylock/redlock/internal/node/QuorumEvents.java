@@ -2,6 +2,7 @@
 package io.polylock.redlock.internal.node;
 
 import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.DurationText;
 import io.polylock.internal.support.Futures;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.internal.support.WarningLog;
@@ -67,14 +68,14 @@ public final class QuorumEvents {
     void quarantined(String node, Duration left) {
         warn(
                 node + " is new or has lost its data: it does not count towards a majority for "
-                        + Duration.ofSeconds(left.toSeconds() + 1),
+                        + DurationText.exact(Duration.ofSeconds(left.toSeconds() + 1)),
                 each -> each.quarantined(node, left));
     }
 
     void clocksApart(Duration skew) {
         warnOncePerMinute(
                 "clocks",
-                "the clocks of the nodes of a quorum differ by " + skew + "; synchronise them",
+                "the clocks of the nodes of a quorum differ by " + DurationText.rounded(skew) + "; synchronise them",
                 each -> each.clocksApart(skew));
     }
 

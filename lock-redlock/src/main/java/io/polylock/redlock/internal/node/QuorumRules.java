@@ -3,6 +3,7 @@ package io.polylock.redlock.internal.node;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.support.DurationText;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;
@@ -44,8 +45,9 @@ public record QuorumRules(int nodes, Tokens tokens, Duration nodeDeadline, Durat
         if (!allowsTtl(request)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    "the TTL of a lock on this quorum must be at most " + maxTtl + " (maxTtl), but that of lock '"
-                            + request.name() + "' is " + request.ttl());
+                    "the TTL of a lock on this quorum must be at most " + DurationText.exact(maxTtl)
+                            + " (maxTtl), but that of lock '" + request.name() + "' is "
+                            + DurationText.exact(request.ttl()));
         }
     }
 }

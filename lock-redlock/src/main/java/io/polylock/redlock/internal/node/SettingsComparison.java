@@ -34,6 +34,7 @@ public final class SettingsComparison {
     public SettingsComparison(QuorumRules rules, QuorumEvents events) {
         this.rules = rules;
         this.events = events;
+        // Clients of all versions compare this text in the store, so its form must not change.
         this.own = rules.nodes() + " nodes, maxTtl " + rules.maxTtl() + " and maxSkew " + rules.maxSkew();
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Leaves out the nodes that are down. They are asked too if the others give too few answers within the node deadline.
- *   <li>Waits until the answers decide the result, the missing nodes have been silent for too long, or the time limit ends. A node
+ *   <li>Waits until the answers decide the result, the missing nodes have been silent for too long, or the timeout ends. A node
  *       that answers other requests is not silent, so a queue does not count against it.
  *   <li>After a decision, waits for the nodes that usually keep up with the majority: 50 ms, or as long again as the decision took.
  *       Otherwise the caller's next request could overtake this one there, and find a lock that is about to be released.
@@ -87,7 +87,7 @@ public final class Round<T> {
         this.limitNanos = within.toNanos();
     }
 
-    /** The future completes by the time limit and the {@link #OVERRUN}, on a thread that must not block. */
+    /** The future completes by the timeout and the {@link #OVERRUN}, on a thread that must not block. */
     CompletableFuture<Answers<T>> start() {
         List<QuorumNode> up =
                 nodes.stream().filter(node -> !node.health().isDown()).toList();

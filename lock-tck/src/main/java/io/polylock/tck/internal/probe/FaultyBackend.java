@@ -97,7 +97,7 @@ public final class FaultyBackend implements LockBackend {
     /** The number of requests for renewals. Unlike {@link #renews}, it counts a batch once. */
     public final AtomicInteger renewalRequests = new AtomicInteger();
 
-    /** Whether an inspection has used up its time limit. */
+    /** Whether an inspection has used up its timeout. */
     public volatile boolean inspectionTimedOut;
 
     /** The number of acquire requests before the last subscription was confirmed. */
@@ -179,7 +179,7 @@ public final class FaultyBackend implements LockBackend {
     }
 
     private void recordFailure(LockRequest request, long sent, LockBackendException failure) {
-        // a client may subtract a round trip from the time limit that it gives the server
+        // a client may subtract a round trip from the timeout that it gives the server
         if (time.isTimeout(failure, sent, request.answerWithin().minus(longestRoundTrip()))) {
             timedOut = true;
             answeredSinceTimeout = false;
@@ -203,7 +203,7 @@ public final class FaultyBackend implements LockBackend {
     public void assertNoPromptFailure() {
         promptFailure.ifPresent(failure -> {
             throw new AssertionFailedError(
-                    "an acquire request to a working store failed long before its time limit", failure);
+                    "an acquire request to a working store failed long before its timeout", failure);
         });
     }
 

@@ -107,7 +107,7 @@ public final class WorkerMain {
         while (worker.execute(input.take().split(" ", MOST_ARGUMENTS))) {}
     }
 
-    /** Loads the client and connects as a part of the start, so that this does not use up the time limit of a rule's request. */
+    /** Loads the client and connects as a part of the start, so that this does not use up the timeout of a rule's request. */
     private void connect() {
         try {
             locks.ping(CONNECT_TIME_LIMIT);

@@ -32,7 +32,7 @@ import org.opentest4j.AssertionFailedError;
  */
 public final class WorkerProcess implements AutoCloseable {
 
-    /** The time limit for the start, because up to twenty JVMs start at the same time. */
+    /** The timeout for the start, because up to twenty JVMs start at the same time. */
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     private static final List<String> SMALL_JVM = List.of(

@@ -32,11 +32,11 @@ public final class TestTime {
     /** A TTL that does not end during a rule with thousands of requests. */
     public static final Duration LONGER_TTL = LONG_TTL.multipliedBy(5);
 
-    /** The time limit for events that are expected at once, long enough for a busy machine. */
+    /** The timeout for events that are expected at once, long enough for a busy machine. */
     public static final Duration TIMEOUT = TimeoutScale.stretch(Duration.ofSeconds(10));
 
     /**
-     * The time limit for events that must not depend on a safety poll. It is not stretched, because the first safety poll comes
+     * The timeout for events that must not depend on a safety poll. It is not stretched, because the first safety poll comes
      * after 4 s.
      */
     public static final Duration BEFORE_SAFETY_POLL = Duration.ofSeconds(3);
@@ -130,7 +130,7 @@ public final class TestTime {
         }
     }
 
-    /** Waits for a condition. Returns false if it is not true within the time limit. */
+    /** Waits for a condition. Returns false if it is not true within the timeout. */
     public boolean within(Duration limit, BooleanSupplier condition) {
         long start = nanos();
         while (!condition.getAsBoolean()) {
@@ -142,7 +142,7 @@ public final class TestTime {
         return true;
     }
 
-    /** Waits for a condition. Fails if it is not true within the time limit. */
+    /** Waits for a condition. Fails if it is not true within the timeout. */
     public void eventually(String claim, Duration limit, BooleanSupplier condition) {
         if (!within(limit, condition)) {
             requireNoPause();
@@ -200,28 +200,28 @@ public final class TestTime {
     }
 
     /**
-     * Returns true if a request that has just failed has used up its time limit. Half of it counts, in whole milliseconds, because
+     * Returns true if a request that has just failed has used up its timeout. Half of it counts, in whole milliseconds, because
      * a backend divides the limit among its steps.
      */
     public boolean isTimeout(LockBackendException failure, long sentNanos, Duration limit) {
         return failure.outcome() != Outcome.REFUSED && since(sentNanos).toMillis() >= limit.toMillis() / 2;
     }
 
-    /** Ends the attempt as too late if a request that has just failed has used up its time limit. */
+    /** Ends the attempt as too late if a request that has just failed has used up its timeout. */
     public void requireNoTimeout(LockBackendException failure, long sentNanos, Duration limit) {
         if (isTimeout(failure, sentNanos, limit)) {
-            throw new TooLateException("a request used up its time limit of " + millis(limit));
+            throw new TooLateException("a request used up its timeout of " + millis(limit));
         }
     }
 
     /**
      * Ends the attempt as too late if this JVM was paused, for example at a safepoint on an overloaded virtual machine. To be called only
-     * after a time limit has ended.
+     * after a timeout has ended.
      */
     public void requireNoPause() {
         Duration longest = stallDetector.map(StallDetector::longestDelay).orElseGet(simulatedStall);
         if (longest.compareTo(PAUSE) >= 0) {
-            throw new TooLateException("a time limit ended while the JVM was paused for " + millis(longest));
+            throw new TooLateException("a timeout ended while the JVM was paused for " + millis(longest));
         }
     }
 

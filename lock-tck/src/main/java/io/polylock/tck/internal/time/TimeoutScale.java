@@ -4,7 +4,7 @@ package io.polylock.tck.internal.time;
 import java.time.Duration;
 
 /**
- * The factor in the system property {@code polylock.tck.patience}, which stretches time limits and TTLs for slow machines. The
+ * The factor in the system property {@code polylock.tck.patience}, which stretches timeouts and TTLs for slow machines. The
  * requirements for the backend stay the same.
  */
 public final class TimeoutScale {

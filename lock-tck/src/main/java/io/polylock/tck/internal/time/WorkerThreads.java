@@ -70,12 +70,12 @@ public final class WorkerThreads {
         }
     }
 
-    /** Returns the exception of a thread that must fail within the time limit. */
+    /** Returns the exception of a thread that must fail within the timeout. */
     public Throwable failure(WorkerThread<?> worker, Duration limit) {
         return failure(worker.result(), limit);
     }
 
-    /** Returns the exception of a future that must fail within the time limit. */
+    /** Returns the exception of a future that must fail within the timeout. */
     public Throwable failure(CompletableFuture<?> future, Duration limit) {
         try {
             Object result = await(future, limit);

@@ -9,7 +9,7 @@ import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 
 /**
- * Creates the requests of {@link TestRequests} with the default time limit of a manager, for tests of outages and time limits. A stall of
+ * Creates the requests of {@link TestRequests} with the default timeout of a manager, for tests of outages and timeouts. A stall of
  * the machine fails such a request.
  */
 public final class HastyRequests {

@@ -23,7 +23,7 @@ import org.springframework.util.ReflectionUtils;
 /** A method of a bean, and the {@link Locked} annotations that it has, inherits, or gets from composed annotations. */
 public record LockedDeclaration(Class<?> beanType, Method method, List<MergedAnnotation<Locked>> annotations) {
 
-    /** Returns those of a class and its supertypes, by {@link AopUtils#getMostSpecificMethod}. */
+    /** Finds the {@link Locked} methods of a class and its supertypes, by {@link AopUtils#getMostSpecificMethod}. */
     public static Map<Method, LockedDeclaration> in(Class<?> beanType) {
         MergedAnnotation<Locked> onClass = annotationsOf(beanType).get(Locked.class);
         if (onClass.isPresent()) {

@@ -2,6 +2,7 @@
 package io.polylock.spring.internal.method;
 
 import io.polylock.LockMode;
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockName;
 import io.polylock.spring.IfLocked;
 import io.polylock.spring.Locked;
@@ -130,7 +131,7 @@ public final class LockedMethodReader {
                                 ? Duration.ZERO
                                 : properties.getObject().waitFor());
         if (waitFor.isNegative()) {
-            throw new IllegalArgumentException("waitFor must not be negative but is " + waitFor);
+            throw new IllegalArgumentException("waitFor must not be negative but is " + DurationText.exact(waitFor));
         }
         return waitFor;
     }
@@ -138,7 +139,8 @@ public final class LockedMethodReader {
     private DeclaredLock lock(Locked annotation, LockedDeclaration declaration) {
         Duration ttl = duration(annotation.ttl()).orElse(properties.getObject().ttl());
         if (ttl.compareTo(SMALLEST_TTL) < 0) {
-            throw new IllegalArgumentException("ttl must be at least " + SMALLEST_TTL + " but is " + ttl);
+            throw new IllegalArgumentException(
+                    "ttl must be at least " + DurationText.exact(SMALLEST_TTL) + " but is " + DurationText.exact(ttl));
         }
         Duration minHold = duration(annotation.minHold()).orElse(Duration.ZERO);
         Optional<Duration> maxHold = duration(annotation.maxHold());
@@ -200,10 +202,11 @@ public final class LockedMethodReader {
 
     private static void checkHolds(Duration minHold, Optional<Duration> maxHold) {
         if (minHold.isNegative()) {
-            throw new IllegalArgumentException("minHold must not be negative but is " + minHold);
+            throw new IllegalArgumentException("minHold must not be negative but is " + DurationText.exact(minHold));
         }
         if (maxHold.isPresent() && (maxHold.get().isZero() || maxHold.get().compareTo(minHold) < 0)) {
-            throw new IllegalArgumentException("maxHold must be positive and at least minHold but is " + maxHold.get());
+            throw new IllegalArgumentException(
+                    "maxHold must be positive and at least minHold but is " + DurationText.exact(maxHold.get()));
         }
     }
 

@@ -50,7 +50,7 @@ public final class JdbcStore {
         }
     }
 
-    /** Only a refusal starts the creation, whose longer time limit would delay each request to a database that is down. */
+    /** Only a refusal starts the creation, whose longer timeout would delay each request to a database that is down. */
     private Object send(LockBackend backend, Supplier<Object> request) {
         if (hasTable) {
             return request.get();

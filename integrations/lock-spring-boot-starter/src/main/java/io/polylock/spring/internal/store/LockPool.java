@@ -47,7 +47,7 @@ final class LockPool extends HikariDataSource {
         }
     }
 
-    /** Replaces the connections of a previous user, whose rights usually end soon after a rotation. */
+    /** Replaces the connections of a previous user, whose privileges usually end soon after a rotation. */
     @Override
     public Connection getConnection() throws SQLException {
         if (!Objects.equals(getJdbcUrl(), super.getJdbcUrl())) {

@@ -102,7 +102,7 @@ public final class RedisOfApplication {
     /** A separate class, because an application with Jedis may lack Lettuce and Netty. */
     private static final class Lettuce {
 
-        /** Only ends the thread that waits for the provider. A request keeps its own time limit. */
+        /** Only ends the thread that waits for the provider. A request keeps its own timeout. */
         private static final Duration PROVIDER_ANSWERS_WITHIN = Duration.ofSeconds(30);
 
         static RedisOfApplication read(LettuceConnectionFactory factory) {

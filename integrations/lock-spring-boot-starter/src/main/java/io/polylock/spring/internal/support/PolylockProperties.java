@@ -21,7 +21,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param waitFor Longest time that a call of a @Locked method waits for its lock.
  * @param ttl Time after which the store frees the lock of a process that has crashed.
  * @param label Text that tells operators who holds a lock. By default, the host name and the process id.
- * @param answerWithin Time limit of one request to the store.
+ * @param answerWithin Timeout of one request to the store.
  * @param closeGrace Time that the application waits at shutdown for the release of its locks.
  * @param keyPrefix Start of the keys in Redis. Processes exclude each other only if they use the same prefix.
  * @param table Table in PostgreSQL, MySQL or MariaDB. On the last two, the schema public means the database of the

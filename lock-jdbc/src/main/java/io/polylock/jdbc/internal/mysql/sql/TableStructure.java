@@ -37,7 +37,7 @@ public record TableStructure(List<String> parts) {
     /** A trigger or a generated key would replace the answer of a statement, and another key would let it change another row. */
     private static final Pattern FORBIDDEN = Pattern.compile("(?s)trigger .*|unique key on .*|.* auto_increment.*");
 
-    /** Reads one row for each part. A user sees only the parts on which it has rights. */
+    /** Reads one row for each part. A user sees only the parts on which it has privileges. */
     public static BoundSql query(String database, String table) {
         return new BoundSql(
                 READ,

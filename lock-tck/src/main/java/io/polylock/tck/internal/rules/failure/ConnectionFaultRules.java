@@ -261,7 +261,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
                 failures += fails(connection.backend()) ? 1 : 0;
             }
             if (failures == 2 && timedOut && limit.compareTo(TestTime.TIMEOUT.dividedBy(2)) < 0) {
-                throw new TooLateException("the first of two failed requests used up its short time limit");
+                throw new TooLateException("the first of two failed requests used up its short timeout");
             }
             assertTrue(failures <= 1, failures + " of 4 requests failed after the connections broke");
             assertFalse(fails(backend), "a request of another client failed");
@@ -282,7 +282,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         return fails(backend, TestTime.TIMEOUT);
     }
 
-    /** Acquires and releases a new lock, each within the time limit. */
+    /** Acquires and releases a new lock, each within the timeout. */
     private boolean fails(LockBackend backend, Duration limit) {
         LockRequest request = environment()
                 .request(environment().newLockName(), TestTime.LONG_TTL)
@@ -393,7 +393,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
     @Test
     @BackendRule
     @UsesFaults
-    @DisplayName("WAY-11 MUST end a request that gets no connection within its time limit, as not applied")
+    @DisplayName("WAY-11 MUST end a request that gets no connection within its timeout, as not applied")
     void way11_aRequestWithoutAConnectionEndsInTime() throws Exception {
         LockBackend other = environment().backend();
         Pool pool = environment().exhaustedPool();
@@ -417,7 +417,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         time().assertInTime(!known.contains(false), "a request without a connection ended as unknown");
     }
 
-    /** Returns false for an unknown outcome at the time limit, which a quorum reports if the thread of a node is late. */
+    /** Returns false for an unknown outcome at the timeout, which a quorum reports if the thread of a node is late. */
     private boolean isKnownAsNotApplied(Executable request) {
         long sent = time().nanos();
         LockBackendException failure = failureWithin(REQUEST_TIMEOUT, request);

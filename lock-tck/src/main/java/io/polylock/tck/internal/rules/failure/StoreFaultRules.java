@@ -117,7 +117,7 @@ public abstract class StoreFaultRules extends RuleGroup {
     @ManagerRule
     @BreaksStore
     @DisplayName(
-            "STO-1 MUST report a store that died as unavailable within the time limit of a request, neither as granted nor as contended, and MUST keep the deadline of a wait")
+            "STO-1 MUST report a store that died as unavailable within the timeout of a request, neither as granted nor as contended, and MUST keep the deadline of a wait")
     void sto1_aDeadStoreIsUnavailable() throws Exception {
         LockBackend backend = environment().backend();
         LockRequest holder =
@@ -244,7 +244,7 @@ public abstract class StoreFaultRules extends RuleGroup {
     @ManagerRule
     @BreaksStore
     @DisplayName(
-            "STO-5 MUST end an interrupted wait while the store hangs, within the time limit of a request and with no lock held")
+            "STO-5 MUST end an interrupted wait while the store hangs, within the timeout of a request and with no lock held")
     void sto5_anInterruptEndsAWaitWhileTheStoreHangs() throws Exception {
         LockBackend other = environment().backend();
         String name = environment().newLockName();
@@ -432,7 +432,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         }
     }
 
-    /** Shortens the time limit, because a client may try again until its end. */
+    /** Shortens the timeout, because a client may try again until its end. */
     private static LockRequest withShortLimit(LockRequest request) {
         return request.withAnswerWithin(TestTime.SHORT_WAIT);
     }

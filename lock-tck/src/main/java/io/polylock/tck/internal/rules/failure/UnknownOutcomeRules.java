@@ -138,7 +138,7 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
     }
 
     /**
-     * Creates a manager with a shorter time limit for requests, because it repeats an undo after this time. The limit is long enough for
+     * Creates a manager with a shorter timeout for requests, because it repeats an undo after this time. The limit is long enough for
      * a slow store to answer the late request of FLT-4 before the second undo.
      */
     private LockManager managerWithEarlyUndo(LockBackend backend) {
@@ -206,7 +206,7 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
     @Test
     @ManagerRule
     @DisplayName(
-            "FLT-7 MUST report an unreachable store as unavailable, within the time limit of a request, and never as contended")
+            "FLT-7 MUST report an unreachable store as unavailable, within the timeout of a request, and never as contended")
     void flt7_anUnreachableStoreIsUnavailable() {
         Duration timeLimit = Duration.ofSeconds(2);
         LockManager manager = environment()
@@ -326,7 +326,7 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
     @BackendRule
     @BreaksStore
     @DisplayName(
-            "FLT-13 MUST end every request within its time limit while the store hangs, and never with an answer; a request that it reported as not applied MUST NOT be applied afterwards")
+            "FLT-13 MUST end every request within its timeout while the store hangs, and never with an answer; a request that it reported as not applied MUST NOT be applied afterwards")
     void flt13_aHangingStoreGivesNoAnswer() {
         LockBackend backend = environment().backend();
         Duration bound = TestTime.SHORT_WAIT;
@@ -391,7 +391,7 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
     @BackendRule
     @BreaksStore
     @DisplayName(
-            "FLT-15 MUST keep the time limit of each request while the store hangs, however many requests a client sends at the same time")
+            "FLT-15 MUST keep the timeout of each request while the store hangs, however many requests a client sends at the same time")
     void flt15_manyRequestsKeepTheirTimeLimits() {
         LockBackend backend = environment().backend();
         assertTrue(environment().isFree(backend, environment().newLockName()));

@@ -95,7 +95,7 @@ public abstract class AsyncQuorumMemberRules extends RuleGroup {
 
     @Test
     @BreaksStore
-    @DisplayName("AQM-3 MUST NOT block when the store is silent, and MUST fail each stage within its time limit")
+    @DisplayName("AQM-3 MUST NOT block when the store is silent, and MUST fail each stage within its timeout")
     void aqm3_eachStageKeepsItsTimeLimit() {
         LockBackend backend = environment().backend();
         AsyncQuorumMember async = async(backend);

@@ -176,7 +176,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
     @BackendRule
     @BreaksStore
     @DisplayName(
-            "ARQ-4 MUST NOT block when the store is silent, and MUST complete each stage within the time limit of its own request, with a true outcome")
+            "ARQ-4 MUST NOT block when the store is silent, and MUST complete each stage within the timeout of its own request, with a true outcome")
     void arq4_eachStageKeepsItsTimeLimit() {
         LockBackend backend = environment().backend();
         AsyncRequests async = async(backend);
@@ -221,7 +221,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
     @BackendRule
     @UsesFaults
     @DisplayName(
-            "ARQ-5 MUST complete each stage within its time limit, with a true outcome, when a connection broke or became silent before an answer")
+            "ARQ-5 MUST complete each stage within its timeout, with a true outcome, when a connection broke or became silent before an answer")
     void arq5_aLostAnswerHasATrueOutcome() {
         LockBackend other = environment().backend();
         async(other);
@@ -244,7 +244,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
     @BackendRule
     @UsesFaults
     @DisplayName(
-            "ARQ-6 MUST complete the stages in flight within their time limit when it is closed, and later stages with IllegalStateException")
+            "ARQ-6 MUST complete the stages in flight within their timeout when it is closed, and later stages with IllegalStateException")
     void arq6_closingCompletesAllStages() {
         LockBackend other = environment().backend();
         async(other);
@@ -272,7 +272,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
                 .toList();
     }
 
-    /** Returns the failure of a request, if it has one. Allows four times its time limit, because the machine may be busy. */
+    /** Returns the failure of a request, if it has one. Allows four times its timeout, because the machine may be busy. */
     private Optional<Throwable> awaitEnd(Sent<?> sent) {
         Duration limit = sent.request().answerWithin().multipliedBy(4);
         boolean failed = threads().join(sent.stage().handle((answer, failure) -> failure != null), limit);

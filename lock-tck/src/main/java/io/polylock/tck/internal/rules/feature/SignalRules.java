@@ -123,7 +123,7 @@ public abstract class SignalRules extends RuleGroup {
     @Test
     @BreaksStore
     @DisplayName(
-            "SIG-4 MUST NOT return from the call that subscribes without the store's confirmation: the call fails within its time limit and leaves nothing behind")
+            "SIG-4 MUST NOT return from the call that subscribes without the store's confirmation: the call fails within its timeout and leaves nothing behind")
     void sig4_subscribesOnlyWithAConfirmation() {
         LockBackend backend = environment().backend();
         ReleaseSignals signals = environment().feature(backend, ReleaseSignals.class);

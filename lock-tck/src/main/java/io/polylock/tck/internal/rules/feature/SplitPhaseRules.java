@@ -91,7 +91,7 @@ public abstract class SplitPhaseRules extends RuleGroup {
     @Test
     @BreaksStore
     @DisplayName(
-            "SPL-3 MUST fail within its time limit, as the operation does, if no answer arrives, and MUST NOT give the late answer to another request")
+            "SPL-3 MUST fail within its timeout, as the operation does, if no answer arrives, and MUST NOT give the late answer to another request")
     void spl3_failsWithinItsTimeLimit() {
         LockBackend backend = environment().backend();
         SplitPhase split = environment().feature(backend, SplitPhase.class);

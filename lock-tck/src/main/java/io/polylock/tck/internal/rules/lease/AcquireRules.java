@@ -400,7 +400,7 @@ public abstract class AcquireRules extends RuleGroup {
     void acq14_aWaitThatEndedHoldsNothing() throws Exception {
         LockBackend other = environment().backend();
         FaultyBackend backend = environment().faultyBackend();
-        // the last undo of a request comes after this time limit, and must come before the rule stops waiting
+        // the last undo of a request comes after this timeout, and must come before the rule stops waiting
         LockManager manager =
                 environment().manager(backend, options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2)));
         for (int round = 0; round < 35; round++) {

@@ -87,7 +87,7 @@ public abstract class ExclusionRules extends RuleGroup {
             assertTrue(winners.size() <= 1, winners.size() + " managers held the lock at the same time");
 
             if (backends.stream().anyMatch(FaultyBackend::ranOutOfTime)) {
-                throw new TooLateException("a request of a race used up its time limit");
+                throw new TooLateException("a request of a race used up its timeout");
             }
             winners.forEach(Lease::release);
             won += winners.size();

@@ -143,7 +143,7 @@ public abstract class InputRules extends RuleGroup {
         IllegalArgumentException renewed =
                 assertThrows(IllegalArgumentException.class, () -> lock.withTtl(Duration.ofMillis(299))
                         .tryAcquire());
-        assertTrue(String.valueOf(renewed.getMessage()).contains("PT0.299S"), "the message does not contain the TTL");
+        assertTrue(String.valueOf(renewed.getMessage()).contains("299 ms"), "the message does not contain the TTL");
         assertEquals(0, backend.acquires.get());
     }
 

@@ -46,10 +46,10 @@ public abstract class ProcessRules extends RuleGroup {
 
     private static final Duration TTL = TestTime.RENEWED_TTL;
 
-    /** The time limit for an answer of a worker, which may have to start first. */
+    /** The timeout for an answer of a worker, which may have to start first. */
     private static final Duration ANSWER_TIMEOUT = TestTime.TIMEOUT.multipliedBy(3);
 
-    /** The time limit within which a waiting call gets the lock of a holder that has ended. */
+    /** The timeout within which a waiting call gets the lock of a holder that has ended. */
     private static final Duration TAKE_OVER = TTL.plus(ANSWER_TIMEOUT);
 
     private static final Duration LONG_WAIT = Duration.ofMinutes(1);

@@ -220,7 +220,7 @@ public abstract class LifeCycleRules extends RuleGroup {
     void lif7_namesDoNotPileUp() throws Exception {
         int names = 300;
         UndoCounter undos = new UndoCounter();
-        // an undo lasts for the time limit of a request
+        // an undo lasts for the timeout of a request
         LockManager manager = environment()
                 .manager(environment().backend(), options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2))
                         .withListener(undos));
