@@ -127,7 +127,7 @@
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
     <!-- the tags that select tests: no suite, no installed server, and of the kit in real time only the rules for backends -->
-    <groups>none() | virtual-time | backend-rule &amp; !(failover | long | mysql | mongodb)</groups>
+    <groups>none() | virtual-time | backend-rule &amp; !(containers | failover | long | mysql | mongodb)</groups>
   </properties>
 
   <dependencyManagement>
@@ -715,7 +715,32 @@
       </properties>
     </profile>
     <profile>
-      <!-- only the tests of lock-redisson, lock-checks and the starter, which have the rest of this profile -->
+      <!-- -Dboot=3.2, 3.5 or 4.1 runs only the tests of this module -->
+      <id>older-spring-boot</id>
+      <activation>
+        <property>
+          <name>boot</name>
+        </property>
+      </activation>
+      <modules>
+        <module>tools/older-spring-boot</module>
+      </modules>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- for the suite versions, which runs the compiled classes on them -->
+      <id>newest-libraries</id>
+      <properties>
+        <mariadb-java-client.version>4.0.0</mariadb-java-client.version>
+        <mysql-connector-j.version>26.10.0</mysql-connector-j.version>
+        <postgresql.version>42.7.15</postgresql.version>
+        <redisson.version>4.8.0</redisson.version>
+      </properties>
+    </profile>
+    <profile>
+      <!-- only the tests of lock-redisson and lock-checks, which have the rest of this profile -->
       <id>older-libraries</id>
       <properties>
         <skipTests>true</skipTests>

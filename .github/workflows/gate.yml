@@ -8,32 +8,15 @@ on:
 permissions:
   contents: read
 
+concurrency:
+  group: gate-${{ github.ref }}
+  cancel-in-progress: true
+
 jobs:
-  tests:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 300
-    strategy:
-      fail-fast: false
-      matrix:
-        suite: [gate, failover, versions, search, tools, long]
-        java: [17, 25]
-    env:
-      SOAK_SECONDS: 60
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          # the last version is the default
-          java-version: |
-            25
-            ${{ matrix.java }}
-          cache: maven
-      - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server pgbouncer mariadb-server galera-4 rsync
-      - if: matrix.suite == 'long'
-        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ matrix.suite }}
+  gate:
+    uses: ./.github/workflows/suite.yml
+    with:
+      suite: gate
 
   windows:
     runs-on: windows-2025

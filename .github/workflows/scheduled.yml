@@ -2,13 +2,24 @@ name: scheduled
 
 on:
   schedule:
-    - cron: "17 3 * * 1"
+    - cron: "17 3 * * *"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
+  suites:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [gate, failover, versions, search, tools, long, containers]
+        java: [17, 25]
+    uses: ./.github/workflows/suite.yml
+    with:
+      suite: ${{ matrix.suite }}
+      java: ${{ matrix.java }}
+
   # The test kit on the oldest supported stores, on Valkey, and in containers.
   stores:
     runs-on: ubuntu-24.04
