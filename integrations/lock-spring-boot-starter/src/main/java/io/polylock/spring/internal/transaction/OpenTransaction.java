@@ -235,7 +235,7 @@ public final class OpenTransaction {
         }
     }
 
-    /** @throws LeaseLostException if a lock is lost under which the transaction may have written */
+    /** Throws {@link LeaseLostException} if a lock is lost under which the transaction may have written. */
     public void requireHeld() {
         used.forEach(HeldLocks::requireHeld);
     }
