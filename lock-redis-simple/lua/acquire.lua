@@ -1,9 +1,10 @@
 -- Acquires a lock. Returns the fencing token as text, or else a number: the holder's remaining TTL in ms,
 -- NO_TIME for a group of readers, or FOREIGN_HOLDER minus the TTL for a holder of another program.
+-- FOREIGN_COMPANION and TOKENS_USED_UP refuse the request.
 -- The waiting list, the channel and the command that adds it are present only if the caller waits.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local owner, ttl, label, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 local NO_TIME, FOREIGN_HOLDER = -1, -1000

@@ -3,7 +3,7 @@
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local owner, ttl, label, giver = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local NO_TIME, FOREIGN_HOLDER = -1, -1000
 local FOREIGN_COMPANION, TOKENS_USED_UP = -10, -11
 

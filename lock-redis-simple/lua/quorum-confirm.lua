@@ -2,7 +2,7 @@
 local lock_key, companion_key, incarnation_key = KEYS[1], KEYS[2], KEYS[3]
 local owner, token_text, label, max_skew_us, id_at_join = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local CONFIRMED, NOT_OWNER, OUTDATED, AHEAD_OF_CLOCK, FORGOTTEN = 1, 0, -1, -2, -3
 local FOREIGN_COMPANION, TOKENS_USED_UP = -10, -11
 

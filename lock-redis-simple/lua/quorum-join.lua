@@ -3,7 +3,7 @@
 -- The channel and the command that adds it to the waiting list are present only if the caller waits.
 local lock_key, companion_key, waiting_key, incarnation_key = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local new_id = table.remove(ARGV)
 local owner, ttl, label, giver, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
 

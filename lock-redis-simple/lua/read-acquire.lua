@@ -1,8 +1,9 @@
 -- Starts or joins a group of readers. Returns the fencing token as text, or a number as acquire.lua does.
+-- If readers are held back or the group is full, the number is the time in ms until a retry.
 -- The channel and the command that adds it to the waiting list are present only if the caller waits.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local owner, ttl, channel, push = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 local NO_TIME, FOREIGN_HOLDER = -1, -1000
@@ -93,6 +94,7 @@ if held and not group then
 end
 
 -- A new reader is refused while a writer holds readers back, or while the group is full.
+local MAX_READERS, RETRY_WHEN_FULL = 256, 100
 local grant = companion()
 local digits, id = string.match(grant or '', '^(%d+) (%x+) ')
 if grant and not digits then
@@ -102,8 +104,8 @@ if not own then
   local mark = tonumber(string.match(grant or '', '^%d+ %x+ readers, held back until (%d+)$') or 0)
   if mark >= millis then
     return contended(math.max(1, mark - millis))
-  elseif #others >= 256 then
-    return contended(100)
+  elseif #others >= MAX_READERS then
+    return contended(RETRY_WHEN_FULL)
   end
 end
 

@@ -2,7 +2,7 @@
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 local owner = ARGV[1]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
 local HELD_UNSIGNALLED = 2 -- the user may not publish
 

@@ -2,7 +2,7 @@
 local lock_key = KEYS[1]
 local owner, ttl = ARGV[1], ARGV[2]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
 local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed
 

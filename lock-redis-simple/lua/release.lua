@@ -2,7 +2,7 @@
 -- Only the first key is required. The caller's own channel is present if it waits for the lock too.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local owner, own_channel = ARGV[1], ARGV[2]
 
 local HELD, ABSENT, OTHER_OWNER = 1, 0, -1

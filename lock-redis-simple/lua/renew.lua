@@ -1,7 +1,7 @@
 -- Renews one or more locks, all or none. Returns HELD, or the state of the first lock that is not held.
 -- KEYS: the lock and the companion of each lease. ARGV: the owner of each lease, the TTL and the retention in ms.
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local ttl = ARGV[#ARGV]
 local HELD, ABSENT, OTHER_OWNER = 1, 0, -1
 local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed

@@ -3,7 +3,7 @@
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 local owner_prefix = ARGV[1]
 
-local retention = tonumber(table.remove(ARGV))
+local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones
 local GROUP_ID = '^(%x+) shared %x+=%d' -- matches the value of a lock that readers hold
 
 -- Returns false for a missing key, and '' for a key of another type.

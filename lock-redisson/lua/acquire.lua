@@ -1,5 +1,6 @@
 -- Acquires a lock. Returns the fencing token as text, or else a number: the holder's remaining TTL in ms,
 -- NO_TIME for a group of readers, or FOREIGN_HOLDER minus the TTL for a holder that will not signal its release.
+-- FOREIGN_COMPANION and TOKENS_USED_UP refuse the request.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local owner, ttl, label, ttl_plus_retention = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 

@@ -1,4 +1,5 @@
 -- Starts or joins a group of readers. Returns the same as acquire.lua.
+-- If readers are held back or the group is full, the number is the time in ms until a retry.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local owner, ttl, retention, publish, channel = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
@@ -87,6 +88,7 @@ if kind ~= 'none' and not group then
 end
 
 -- A new reader is refused while a writer holds readers back, or while the group is full.
+local MAX_READERS, RETRY_WHEN_FULL = 256, 100
 local grant = companion()
 local digits, id = string.match(grant or '', '^(%d+) (%x+) ')
 if grant and not digits then
@@ -96,8 +98,8 @@ if not own then
   local mark = tonumber(string.match(grant or '', '^%d+ %x+ readers, held back until (%d+)$') or 0)
   if mark >= millis then
     return contended(math.max(1, mark - millis))
-  elseif #others >= 256 then
-    return contended(100)
+  elseif #others >= MAX_READERS then
+    return contended(RETRY_WHEN_FULL)
   end
 end
 

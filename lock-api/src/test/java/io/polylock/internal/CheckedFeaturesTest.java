@@ -187,7 +187,7 @@ class CheckedFeaturesTest {
                         () -> feature(SplitPhase.class).confirm(request, "memory", 1, skew)))
                 .allSatisfy(call -> assertThatThrownBy(call::run)
                         .isInstanceOf(IllegalArgumentException.class)
-                        .hasMessage("maxSkew must not be negative but was " + skew));
+                        .hasMessage("maxSkew must not be negative but was -0.000001 ms"));
         assertThat(recordedArguments).isEmpty();
     }
 

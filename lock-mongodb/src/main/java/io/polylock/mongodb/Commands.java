@@ -50,7 +50,6 @@ final class Commands {
     private volatile Deadline idleFrom = Deadline.in(IDLE);
 
     Commands(MongoDatabase database, String collection, BackendThreads threads) {
-
         this.database = database.withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
                 .withReadPreference(ReadPreference.primary())
                 .withReadConcern(ReadConcern.DEFAULT);

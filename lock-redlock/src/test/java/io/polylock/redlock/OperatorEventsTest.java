@@ -102,8 +102,8 @@ class OperatorEventsTest {
         return Stream.of(
                 Arguments.of(same, new int[] {0, 1, 2, 3, 4}, "5 nodes"),
                 Arguments.of(same, new int[] {0, 1, 3}, "a node that this client does not have"),
-                Arguments.of(same.withMaxTtl(Duration.ofMinutes(2)), new int[] {0, 1, 2}, "maxTtl PT2M"),
-                Arguments.of(same.withMaxSkew(Duration.ofSeconds(2)), new int[] {0, 1, 2}, "maxSkew PT2S"));
+                Arguments.of(same.withMaxTtl(Duration.ofMinutes(2)), new int[] {0, 1, 2}, "maxTtl 120 s"),
+                Arguments.of(same.withMaxSkew(Duration.ofSeconds(2)), new int[] {0, 1, 2}, "maxSkew 2 s"));
     }
 
     @ParameterizedTest

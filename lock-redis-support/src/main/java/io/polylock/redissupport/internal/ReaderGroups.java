@@ -52,6 +52,7 @@ public final class ReaderGroups {
     public static final String REQUIRE_ADMISSION =
             """
             -- A new reader is refused while a writer holds readers back, or while the group is full.
+            local MAX_READERS, RETRY_WHEN_FULL = $MOST, $RETRY
             local grant = companion()
             local digits, id = string.match(grant or '', '^(%d+) (%x+) ')
             if grant and not digits then
@@ -66,8 +67,8 @@ public final class ReaderGroups {
               end
             end
             """
-                    .replace("MAX_READERS", Integer.toString(ReadLeases.MAX_READERS))
-                    .replace("RETRY_WHEN_FULL", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
+                    .replace("$MOST", Integer.toString(ReadLeases.MAX_READERS))
+                    .replace("$RETRY", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
 
     /**
      * Makes the caller a member, and sets {@code token} and {@code starts}. A group whose companion key is lost gets a new token.

@@ -29,6 +29,7 @@ public final class LockScripts {
                     """
             -- Acquires a lock. Returns the fencing token as text, or else a number: the holder's remaining TTL in ms,
             -- NO_TIME for a group of readers, or FOREIGN_HOLDER minus the TTL for a holder of another program.
+            -- FOREIGN_COMPANION and TOKENS_USED_UP refuse the request.
             -- The waiting list, the channel and the command that adds it are present only if the caller waits.
             local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
             """,

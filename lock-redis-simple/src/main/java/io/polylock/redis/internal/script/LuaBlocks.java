@@ -6,8 +6,8 @@ import io.polylock.redissupport.internal.LuaReplies;
 /** The complete functions and blocks that several scripts share. Each uses the names that its script has given to keys and arguments. */
 final class LuaBlocks {
 
-    /** The retention follows the other arguments, of which some are optional. */
-    static final String RETENTION = "local retention = tonumber(table.remove(ARGV))";
+    static final String RETENTION =
+            "local retention = tonumber(table.remove(ARGV)) -- the last argument, after any optional ones";
 
     static final String GROUP_ID =
             "local GROUP_ID = '^(%x+) shared %x+=%d' -- matches the value of a lock that readers hold\n";

@@ -46,6 +46,7 @@ final class ReadScripts {
     static final Script ACQUIRE = Script.of(
                     """
             -- Starts or joins a group of readers. Returns the fencing token as text, or a number as acquire.lua does.
+            -- If readers are held back or the group is full, the number is the time in ms until a retry.
             -- The channel and the command that adds it to the waiting list are present only if the caller waits.
             local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
             """,

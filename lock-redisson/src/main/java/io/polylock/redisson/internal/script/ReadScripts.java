@@ -47,6 +47,7 @@ public final class ReadScripts {
     static final LuaScript ACQUIRE = LuaScript.of(
             """
             -- Starts or joins a group of readers. Returns the same as acquire.lua.
+            -- If readers are held back or the group is full, the number is the time in ms until a retry.
             local lock_key, companion_key = KEYS[1], KEYS[2]
             local owner, ttl, retention, publish, channel = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
             """,

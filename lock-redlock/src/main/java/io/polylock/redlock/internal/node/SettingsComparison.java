@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock.internal.node;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.Memory;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -21,6 +23,8 @@ import java.util.stream.Collectors;
  */
 public final class SettingsComparison {
 
+    private static final Pattern STORED_DURATION =
+            Pattern.compile("PT(?=\\d)(\\d{1,6}H)?(\\d\\d?M)?(\\d\\d?(\\.\\d{1,9})?S)?\\b");
     private static final String SEPARATOR = "; ";
     private static final int ID_LENGTH = 8;
 
@@ -62,10 +66,15 @@ public final class SettingsComparison {
                         .ifPresent(difference -> events.clientsDisagree(node.name(), difference)));
     }
 
+    private static String forMessage(String stored) {
+        return STORED_DURATION.matcher(stored).replaceAll(time -> DurationText.exact(Duration.parse(time.group())));
+    }
+
     private Optional<String> difference(String text) {
         List<String> other = List.of(text.split(SEPARATOR, -1));
         if (!other.get(0).equals(own)) {
-            return Optional.of("this client has " + own + ", and the other has " + other.get(0));
+            return Optional.of(
+                    "this client has " + forMessage(own) + ", and the other has " + forMessage(other.get(0)));
         }
         List<String> known = List.copyOf(ids.values());
         return known.size() < rules.nodes() || known.containsAll(other.subList(1, other.size()))

@@ -145,8 +145,9 @@ final class FencedTransaction implements OpenTransaction.Claims {
     }
 
     /**
-     * Returns whether this transaction borrows a row from another one in which the caller can still write. A suspended one does not
-     * count: it claimed before this one began, so this snapshot cannot be stale.
+     * Returns whether an outer transaction, in which the caller can still write, has lent the row of one of these locks. The fence then
+     * checks only the outer snapshot, so this transaction may read stale data. A suspended transaction does not count, because it
+     * claimed the row before this one began.
      */
     private boolean isLentByWritableCaller(List<Lease> leases) {
         return writable().stream()
