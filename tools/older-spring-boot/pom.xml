@@ -16,6 +16,7 @@
   <packaging>pom</packaging>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <root>${maven.multiModuleProjectDirectory}</root>
   </properties>
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.support;
 
-import io.polylock.internal.common.Checks;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -91,7 +91,7 @@ public final class Futures {
         long start = clock.nanoTime();
         boolean interrupted = false;
         for (long waited = 0;
-                !future.isDone() && waited < Checks.saturatedNanos(longest);
+                !future.isDone() && waited < TimeUnit.NANOSECONDS.convert(longest);
                 waited = clock.nanoTime() - start) {
             try {
                 pause.await(longest.minusNanos(waited));
