@@ -2,7 +2,7 @@
 # The functions with which .ci/run installs the servers of the tests.
 
 PATH=$PATH:/usr/sbin
-cache=${XDG_CACHE_HOME:-${HOME:-$PWD/target}/.cache}/polylock
+. .ci/records.sh
 
 require_stores() {
     require_program redis-server redis-server # the clock of the bundled one cannot be moved
