@@ -95,7 +95,7 @@
       </resource>
       <resource>
         <!-- has the reason and the position of each rule -->
-        <directory>../../docs</directory>
+        <directory>../../docs/development</directory>
         <includes>
           <include>spec.md</include>
         </includes>

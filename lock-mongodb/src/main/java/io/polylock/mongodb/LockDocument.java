@@ -22,7 +22,7 @@ import org.bson.BsonString;
 import org.bson.BsonValue;
 import org.bson.RawBsonDocument;
 
-/** The document of a lock, and the server's clock at the time of the request. docs/backends/mongodb.md describes the fields. */
+/** The document of a lock, and the server's clock at the time of the request. docs/development/stored-formats.md describes the fields. */
 record LockDocument(BsonDocument fields) {
 
     /** The stored fields, and the clock. */

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestClassOrder;
 
 /**
- * The tests of a lock backend: one test for each rule of {@code docs/spec.md}, named by the id and the sentence of the rule.
+ * The tests of a lock backend: one test for each rule of {@code docs/development/spec.md}, named by the id and the sentence of the rule.
  *
  * <p>To test a backend, write a subclass, the test harness:
  *

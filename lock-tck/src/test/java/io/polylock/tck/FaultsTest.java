@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The rules and tests that docs/faults.md names must exist. */
+/** The rules and tests that docs/development/faults.md names must exist. */
 class FaultsTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
@@ -49,7 +49,7 @@ class FaultsTest {
     }
 
     private static String page() throws IOException {
-        return Files.readString(ROOT.resolve("docs/faults.md"));
+        return Files.readString(ROOT.resolve("docs/development/faults.md"));
     }
 
     private static List<Entry> entries() throws IOException {

@@ -26,7 +26,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 @Tag("gate")
 class HooksTest {
 
-    private static final Path GUIDE = Path.of(System.getProperty("polylock.root"), "docs", "writing-a-backend.md");
+    private static final Path GUIDE =
+            Path.of(System.getProperty("polylock.root"), "docs", "development", "writing-a-backend.md");
 
     /** A table row about a method, with its last cell. */
     private static final Pattern ROW = Pattern.compile("^\\| `[^|]*\\|.*\\| ([^|]*)\\|$", Pattern.MULTILINE);

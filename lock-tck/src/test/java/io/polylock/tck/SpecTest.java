@@ -63,6 +63,6 @@ class SpecTest {
     }
 
     private static List<String> spec() throws IOException {
-        return Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs", "spec.md"));
+        return Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs", "development", "spec.md"));
     }
 }

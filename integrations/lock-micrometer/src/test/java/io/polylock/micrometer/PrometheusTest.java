@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /** What Prometheus reads after every kind of event for 10,000 locks. */
 class PrometheusTest {
 
-    private static final Path DOCUMENT = Path.of(System.getProperty("polylock.root"), "docs", "metrics.md");
+    private static final Path DOCUMENT = Path.of(System.getProperty("polylock.root"), "docs", "observing.md");
     private static final Pattern SERIES = Pattern.compile("polylock_[a-z_]+");
     private static final Duration SECOND = Duration.ofSeconds(1);
 

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /**
  * The state of one lease: first held, then ended by its holder or lost. It expires with its validity or its maximum hold, whichever
  * is earlier. Thread-safe. Its monitor guards all parts of a lease that change. Nothing inside it blocks or calls the application, but it
- * plans timers there. {@code docs/architecture.md} has the order of the monitors.
+ * plans timers there. {@code docs/development/architecture.md} has the order of the monitors.
  */
 public final class LeaseState {
 

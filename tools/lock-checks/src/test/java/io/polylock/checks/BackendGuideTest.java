@@ -61,7 +61,7 @@ class BackendGuideTest {
 
     @Test
     void theRulesThatItNamesExist() throws IOException {
-        String specification = Files.readString(ROOT.resolve("docs/spec.md"));
+        String specification = Files.readString(ROOT.resolve("docs/development/spec.md"));
         Matcher rules = RULE.matcher(guide());
 
         assertThat(rules.results().map(MatchResult::group))
@@ -70,6 +70,6 @@ class BackendGuideTest {
     }
 
     private static String guide() throws IOException {
-        return Files.readString(ROOT.resolve("docs/writing-a-backend.md"));
+        return Files.readString(ROOT.resolve("docs/development/writing-a-backend.md"));
     }
 }

@@ -153,7 +153,7 @@ class SourceRulesTest {
     void theArchitecturePageNamesClassesThatExist() {
         Set<String> existing =
                 mainSources().stream().map(SourceRulesTest::className).collect(Collectors.toSet());
-        String page = read(ROOT.resolve("docs/architecture.md"));
+        String page = read(ROOT.resolve("docs/development/architecture.md"));
         Set<String> named = new TreeSet<>();
         Matcher matcher = CLASS_NAME.matcher(page);
         while (matcher.find()) {

@@ -13,7 +13,8 @@ class OperationsPageTest {
 
     @Test
     void theTableOfThePageHasTheExpectedResultsOfAllRows() throws IOException {
-        List<String> page = Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs", "failovers.md"));
+        List<String> page =
+                Files.readAllLines(Path.of(System.getProperty("polylock.root"), "docs", "development", "failovers.md"));
         int headerLines = 3;
 
         assertThat(page.stream()

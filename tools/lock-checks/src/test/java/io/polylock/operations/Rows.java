@@ -4,7 +4,7 @@ package io.polylock.operations;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The rows of the test of operations, in the order of the table in docs/failovers.md. */
+/** The rows of the test of operations, in the order of the table in docs/development/failovers.md. */
 final class Rows {
 
     private static final String KILLED = "master killed";

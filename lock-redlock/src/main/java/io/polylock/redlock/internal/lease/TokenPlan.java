@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * The fencing token of an attempt, and the nodes that have to confirm it. They are the nodes whose tokens it was computed from.
- * {@code docs/design-decisions.md} explains why the tokens are unique and increase.
+ * {@code docs/development/design-decisions.md} explains why the tokens are unique and increase.
  *
  * @param token positive
  * @param targets the numbers of the nodes, in ascending order
