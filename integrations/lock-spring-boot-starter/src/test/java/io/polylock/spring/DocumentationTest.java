@@ -26,7 +26,7 @@ class DocumentationTest {
             Path.of("integrations/lock-spring-boot-starter/src/test/java/io/polylock/spring/DocumentationTest.java");
 
     interface Ledger {
-        void append(long id, long token);
+        void append(long id);
 
         void move(long from, long to, long token);
 
@@ -38,7 +38,7 @@ class DocumentationTest {
         @Locked(value = "orders", key = "#id")
         @Transactional
         public void pay(long id) { // holds the lock "orders/42"
-            ledger.append(id, CurrentLease.get().fencingToken().orElseThrow());
+            ledger.append(id);
         }
 
         @Scheduled(cron = "0 0 3 * * *")
