@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
+import io.polylock.internal.lease.LeaseHandle;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -14,8 +15,15 @@ final class HoldTable {
     /** A lost hold stays for its {@code unlock()}. That never comes for a lock that is left to expire, so a thread keeps only this many. */
     private static final int MOST_LOST = 256;
 
-    /** The names are in the order of their losses, which other threads report. */
-    private record OfThread(Map<String, ReentrantHold> holds, Queue<String> lostNames) {}
+    /** The losses are in the order in which other threads have reported them. */
+    private record OfThread(Map<String, ReentrantHold> holds, Queue<Loss> losses) {}
+
+    /** The thread may have unlocked the lost hold and acquired the name again, so the name alone does not identify it. */
+    private record Loss(String name, long leaseId) {
+        boolean isOf(ReentrantHold hold) {
+            return hold.lease.id() == leaseId;
+        }
+    }
 
     @SuppressWarnings("ThreadLocalUsage") // a thread has no entry while it holds nothing
     private final ThreadLocal<OfThread> threads = new ThreadLocal<>();
@@ -41,15 +49,16 @@ final class HoldTable {
     }
 
     /** Watches the lease of a hold that was just added, and forgets the oldest lost holds. */
-    void forgetAfterLoss(Lease lease) {
+    void forgetAfterLoss(LeaseHandle lease) {
         // The action must not refer to a hold, because the manager renews each lease that is reachable.
-        Queue<String> lostNames = Objects.requireNonNull(threads.get()).lostNames;
-        String name = lease.lockName();
-        lease.onLost(cause -> lostNames.add(name));
-        while (lostNames.size() > MOST_LOST) {
-            find(lostNames.remove()).ifPresent(hold -> {
-                hold.outer = Optional.empty();
-                if (hold.lease.isLost()) {
+        Queue<Loss> losses = Objects.requireNonNull(threads.get()).losses;
+        Loss loss = new Loss(lease.lockName(), lease.id());
+        lease.onLost(cause -> losses.add(loss));
+        while (losses.size() > MOST_LOST) {
+            Loss oldest = losses.remove();
+            find(oldest.name).ifPresent(hold -> {
+                hold.outer = hold.outer.filter(outer -> !oldest.isOf(outer) && !oldest.isOf(hold));
+                if (oldest.isOf(hold)) {
                     remove(hold);
                 }
             });

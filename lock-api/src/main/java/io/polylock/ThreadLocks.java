@@ -207,10 +207,7 @@ public final class ThreadLocks {
         /** Returns false if the hold is lost. */
         private boolean enterAgain(ReentrantHold hold) {
             if (hold.hasFixedEnd()) {
-                var unused = Interrupts.defer(() -> {
-                    lock.prolong(hold.lease);
-                    return true;
-                });
+                lock.prolong(hold.lease);
                 hold.prolonged();
             }
             if (!hold.checkHeld()) {

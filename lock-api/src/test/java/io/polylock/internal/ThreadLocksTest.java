@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -301,6 +302,54 @@ class ThreadLocksTest {
         System.gc();
 
         assertThat(leases.stream().filter(lease -> !lease.refersTo(null))).hasSizeLessThanOrEqualTo(256);
+    }
+
+    @Test
+    void earlierLossesOfANameDoNotHideItsLatestLoss() {
+        lock.lock();
+        Lock job = fixed(each -> each).lock("job");
+        for (int i = 0; i < 260; i++) {
+            job.lock();
+            engineFixture.clock.advance(EngineFixture.TTL);
+            locks.lock("other").lock();
+            locks.lock("other").unlock();
+            assertThatThrownBy(job::unlock).isInstanceOf(LeaseLostException.class);
+        }
+        lock.unlock();
+    }
+
+    @Test
+    void aNestedCallInALongFixedHoldStartsItsRenewalWithoutTheStore() {
+        Lock outer = ThreadLocks.of(engineFixture.manager, each -> each.withTtl(Duration.ofMinutes(10))
+                        .withoutRenewal())
+                .lock(EngineFixture.NAME);
+        outer.lock();
+        engineFixture.store.setNetwork(Network.REFUSES);
+        lock.lock();
+        engineFixture.store.setNetwork(Network.UP);
+
+        engineFixture.clock.advance(Duration.ofMinutes(30));
+
+        assertThat(isTaken()).isTrue();
+        lock.unlock();
+        outer.unlock();
+    }
+
+    @Test
+    void anInterruptDuringTheExtensionDoesNotFailANestedLock() {
+        fixed(each -> each).lock(EngineFixture.NAME).lock();
+        engineFixture.backend.onRenew(request -> {
+            engineFixture.backend.onRenew(Supplier::get);
+            Thread.currentThread().interrupt();
+            throw new LockBackendException(LockBackendException.Outcome.UNKNOWN, "interrupted");
+        });
+
+        lock.lock();
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(engineFixture.backend.renewals).hasSize(2);
+        lock.unlock();
+        lock.unlock();
     }
 
     private ThreadLocks fixed(UnaryOperator<DistributedLock> options) {

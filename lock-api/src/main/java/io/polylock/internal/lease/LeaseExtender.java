@@ -46,16 +46,42 @@ public final class LeaseExtender {
 
     /** Lets a lease last at least as long as a new one with these options would. Leaves it to the caller to report a loss. */
     public void prolong(LeaseHandle handle, LockOptions nested) {
+        boolean wasInterrupted = false;
+        try {
+            // An interrupt can end a request, but must not fail Lock.lock().
+            do {
+                wasInterrupted |= Thread.interrupted();
+            } while (!tryToProlong(handle, nested));
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Returns false if an interrupt has ended the request. */
+    private boolean tryToProlong(LeaseHandle handle, LockOptions nested) {
         ActiveLease active = handle.activeLease();
         try {
             active.state()
                     .optionsToCover(nested)
                     .filter(options -> handle.isHeld())
-                    .ifPresent(options -> renew(active, options, remaining -> Long.MAX_VALUE));
+                    .ifPresent(options -> {
+                        if (options.ttl().compareTo(nested.ttl()) > 0) {
+                            // The lease outlasts the nested TTL and only lacks renewal, so the call need not wait for
+                            // the store.
+                            active.state().restart(options, context.nanoTime());
+                            renewalScheduler.schedule(active);
+                        } else {
+                            renew(active, options, remaining -> Long.MAX_VALUE);
+                        }
+                    });
+            return true;
         } catch (LockBackendException e) {
-            if (handle.isHeld()) {
+            if (handle.isHeld() && !Thread.currentThread().isInterrupted()) {
                 throw e;
             }
+            return !handle.isHeld();
         }
     }
 

@@ -101,6 +101,10 @@ public final class LeaseHandle implements Lease {
         return lease;
     }
 
+    public long id() {
+        return lease.id();
+    }
+
     /** Stops the renewals when a thread has ended, because no other thread can release this lease. */
     public void bindTo(Thread thread) {
         lease.bindTo(thread);

@@ -225,6 +225,11 @@ final class HeadSchedule {
             foreignPollsUntil =
                     now + engineSettings.handovers().shortPausePeriod().toNanos();
         }
+        if (reason == WokenBy.SIGNAL) {
+            // This manager has paused for the other program and lost the lock. Further pauses would lose it to each
+            // manager with shorter ones.
+            lastTurnNanos = 0;
+        }
         heldByOtherManager = true;
         turns.otherManagerSeen();
         turns.pauseUsed();

@@ -33,6 +33,20 @@ class ForeignPollsTest {
         assertThat(pauseAfterATurn()).isZero();
     }
 
+    @Test
+    void aManagerThatHasLostTheLockByItsPauseAsksAtTheNextSignal() {
+        schedule.subscribed(clock.nanoTime());
+        schedule.notGranted(
+                new AttemptResult.Contended(Optional.empty(), AttemptResult.Obstacle.FOREIGN_OWNER), clock.nanoTime());
+        clock.advance(pauseAfterATurn());
+        var unused = schedule.startRequest(Recipient.startedAt(0), clock.nanoTime());
+        schedule.notGranted(AttemptResult.Contended.TAKEN, clock.nanoTime());
+
+        schedule.signalled(clock.nanoTime());
+
+        assertThat(schedule.nanosUntilNextRequest(clock.nanoTime())).isZero();
+    }
+
     /** The store signals the release to the same manager, because no other one waits. */
     private Duration pauseAfterATurn() {
         var unused = schedule.startRequest(Recipient.startedAt(0), clock.nanoTime());
