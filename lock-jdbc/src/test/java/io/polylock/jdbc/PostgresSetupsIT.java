@@ -105,6 +105,10 @@ class PostgresSetupsIT {
                 onServer.onHikari(
                         "a slow login",
                         pool -> pool.setJdbcUrl(url + "&user=polylock&options=-c%20post_auth_delay%3D2")),
+                onServer.onHikari("a slow initial statement", pool -> {
+                    pool.setJdbcUrl(url + "&user=polylock");
+                    pool.setConnectionInitSql("SELECT pg_sleep(1.2)");
+                }),
                 onServer.onHikari("user in the URL", pool -> {
                     pool.setJdbcUrl(url + "&user=orders");
                     pool.setPassword("example");

@@ -41,7 +41,8 @@ public final class HostList {
     /** The URL for a pool of the backend with the hosts, options and login of an application's pool. Must not be logged. */
     public static String urlLike(HikariDataSource pool, Map<String, String> login) {
         Map<Object, Object> properties = new HashMap<>(pool.getDataSourceProperties());
-        properties.putAll(login);
+        // HikariCP lets its password override the properties only if it has a user too.
+        login.forEach(login.containsKey("user") ? properties::put : properties::putIfAbsent);
         String database = Objects.requireNonNullElse(pool.getCatalog(), "");
         String place = pool.getJdbcUrl()
                 .split("\\?", 2)[0]
@@ -50,6 +51,10 @@ public final class HostList {
         Map<String, String> options = new LinkedHashMap<>();
         Stream.of(pool.getJdbcUrl().replaceFirst("^[^?]*\\??", "").split("&", -1))
                 .filter(option -> !option.isEmpty())
+                // The backend decodes only percent signs. MariaDB's driver decodes nothing, and the others also read a
+                // plus as a blank.
+                .map(option ->
+                        place.startsWith("jdbc:mariadb:") ? option.replace("%", "%25") : option.replace("+", "%20"))
                 .forEach(option -> options.put(option.split("=", 2)[0], option));
         // Only Connector/J prefers a property to an option of the URL.
         BiConsumer<String, String> add = place.startsWith("jdbc:mysql:") ? options::put : options::putIfAbsent;

@@ -2,6 +2,7 @@
 package io.polylock.jdbc.internal.pool;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.pool.ConnectionSource.Plan;
@@ -36,12 +37,15 @@ public final class PoolCopy {
         this.user = new AtomicReference<>(original.getUsername());
         Plan plan = plan(Map.of());
         plan.config().setMaximumPoolSize(application.pool().concurrency());
-        plan.config().setConnectionInitSql(original.getConnectionInitSql());
-        plan.config().setCatalog(original.getCatalog());
-        plan.config().setSchema(original.getSchema());
         plan.config().setMaxLifetime(original.getMaxLifetime());
         plan.config().setKeepaliveTime(original.getKeepaliveTime());
-        this.source = ConnectionSource.openPool(plan, this::connect);
+        this.source = ConnectionSource.openPool(
+                new Plan(
+                        plan.config(),
+                        plan.hosts(),
+                        plan.nodes(),
+                        opened -> setUp(plan.setup().apply(opened))),
+                this::connect);
     }
 
     /** Does not connect. Empty unless the data source is a HikariCP pool with a list of hosts that the backend can parse. */
@@ -134,6 +138,21 @@ public final class PoolCopy {
         } catch (RuntimeException e) {
             throw new SQLException("the settings of the pool gave no login", e);
         }
+    }
+
+    /** Prepares a session as the original does. HikariCP would run these steps under the copy's short timeout for validations. */
+    private Connection setUp(Connection connection) throws SQLException {
+        connection.setNetworkTimeout(Runnable::run, (int) Math.min(original.getValidationTimeout(), Integer.MAX_VALUE));
+        if (original.getCatalog() != null) {
+            connection.setCatalog(original.getCatalog());
+        }
+        if (original.getSchema() != null) {
+            connection.setSchema(original.getSchema());
+        }
+        if (original.getConnectionInitSql() != null) {
+            PlainSql.execute(connection, original.getConnectionInitSql());
+        }
+        return connection;
     }
 
     private Plan plan(Map<String, String> login) {

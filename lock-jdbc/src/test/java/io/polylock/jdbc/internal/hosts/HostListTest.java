@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc.internal.hosts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A copy with a wrong password would repeat its login until the server blocks the account of the application. */
+class HostListTest {
+
+    @AutoClose
+    private final HikariDataSource pool = new HikariDataSource();
+
+    @ParameterizedTest
+    @CsvSource({"mariadb, a+%2541", "mysql, a%20%41", "postgresql, a%20%41"})
+    void theCopyReadsAPasswordInTheUrlAsTheDriverDoes(String driver, String encoded) {
+        pool.setJdbcUrl("jdbc:" + driver + "://a,b/shop?password=a+%41");
+
+        assertThat(HostList.urlLike(pool, Map.of())).contains("password=" + encoded + "&");
+    }
+
+    @Test
+    void aPasswordWithoutAUserDoesNotOverrideTheProperties() {
+        pool.setJdbcUrl("jdbc:postgresql://a,b/shop");
+        pool.addDataSourceProperty("password", "property");
+
+        assertThat(HostList.urlLike(pool, Map.of("password", "setter"))).contains("password=property");
+        assertThat(HostList.urlLike(pool, Map.of("user", "orders", "password", "setter")))
+                .contains("password=setter");
+    }
+}
