@@ -46,7 +46,7 @@ final class CallTime {
     }
 
     boolean allowsRound() {
-        return wait.compareTo(LEAST_WAIT_FOR_A_ROUND) >= 0 && !isNearlyOver();
+        return !wait.isZero() && allowed.compareTo(LEAST_WAIT_FOR_A_ROUND) >= 0 && !isNearlyOver();
     }
 
     boolean isNearlyOver() {
@@ -85,7 +85,8 @@ final class CallTime {
 
     /** The wait for the next lock keeps the age of the call, and with it its place before younger calls. */
     Waiter.Origin origin() {
-        return Waiter.Origin.ofCall(context.nanoTime(), remainingOvertime(), nextStart())
+        Duration leastTimeout = hasOvertime() ? context.timeLimit(Checks.saturatedNanos(remaining())) : Duration.ZERO;
+        return Waiter.Origin.ofCall(context.nanoTime(), leastTimeout, nextStart())
                 .after(elapsed().toNanos());
     }
 

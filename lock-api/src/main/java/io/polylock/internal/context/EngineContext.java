@@ -84,8 +84,11 @@ public record EngineContext(
         ServerLimiters.Limit releases = (server, unassigned) -> Math.max(least, (undos.room(server) - unassigned) / 4);
         ServerLimiters releaseLimiter = new ServerLimiters(store, releases, least, () -> finisher.on(stepPool));
         // Waiting releases take places from new requests, or a busy store would grant more locks than it releases.
-        ServerLimiters.Limit acquires = (server, unassigned) ->
-                Math.max(least, (undos.room(server) - unassigned) / 2 - releaseLimiter.waitingLocks(server));
+        // A quarter of the places stays, so that a burst of releases does not fail the calls for other locks.
+        ServerLimiters.Limit acquires = (server, unassigned) -> {
+            int places = (undos.room(server) - unassigned) / 2;
+            return Math.max(least, Math.max(places / 4, places - releaseLimiter.waitingLocks(server)));
+        };
         return new EngineContext(
                 store,
                 clock,

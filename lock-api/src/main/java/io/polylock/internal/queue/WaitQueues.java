@@ -48,9 +48,6 @@ public final class WaitQueues {
      */
     private final RecentValues<Boolean> silentManagers;
 
-    /** The locks that an {@code acquireAll} has missed even with overtime, and that this manager has not got since. */
-    private final RecentValues<Boolean> stalledLocks;
-
     @GuardedBy("this")
     private final Map<LockName, WaitQueue> queues = new HashMap<>();
 
@@ -83,7 +80,6 @@ public final class WaitQueues {
         this.overtime = overtime;
         this.silentManagers =
                 new RecentValues<>(clock, engineSettings.handovers().shortPausePeriod());
-        this.stalledLocks = new RecentValues<>(clock, engineSettings.polling().safety());
     }
 
     /** Adds a waiter to the queue of its lock, unless it has given up already. */
@@ -285,16 +281,7 @@ public final class WaitQueues {
         first.ifPresent(Waiter::wakeUp);
     }
 
-    public void markStalled(LockName name) {
-        stalledLocks.set(name, Optional.of(true));
-    }
-
-    public boolean isStalled(LockName name) {
-        return stalledLocks.get(name).isPresent();
-    }
-
     public synchronized void leaseStarted(ActiveLease lease) {
-        stalledLocks.set(lease.slot().lockName(), Optional.empty());
         if (lease.slot().isRead()) {
             ownReaders
                     .computeIfAbsent(lease.request().name(), absent -> new HashSet<>(2))

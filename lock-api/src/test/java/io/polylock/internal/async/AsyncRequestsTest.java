@@ -86,6 +86,21 @@ class AsyncRequestsTest {
     }
 
     @Test
+    void aBurstOfReleasesLeavesRoomForOtherCalls() throws Exception {
+        Leases leases = fixture.run(() -> manager.acquireAll(names(4_000), MINUTE));
+        leases.all().forEach(lease -> {
+            var unused = lease.releaseAsync();
+        });
+        var others = IntStream.range(0, 200)
+                .mapToObj(i -> manager.lock("other/" + i).acquireAsync(MINUTE))
+                .toList();
+
+        clock.advance(ROUND_TRIP.multipliedBy(3));
+
+        assertThat(others).allMatch(CompletableFuture::isDone);
+    }
+
+    @Test
     void releasesKeepUpWithGrantsUnderOverload() {
         AtomicInteger unreleased = new AtomicInteger();
         for (String name : names(6_000)) {

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AcquireAllTest {
@@ -113,13 +114,34 @@ class AcquireAllTest {
         assertThat(deposit).isNotDone();
     }
 
-    @Test
-    void transfersBehindALongHolderLeaveTheirFirstLockToDeposits() {
-        var unused = acquireByOtherClient("z", HOUR);
+    @ParameterizedTest
+    @CsvSource({"60, 3, 80, 50", "2, 300, 2000, 1450"})
+    void overtimeServesTheFreeLocksAfterABusyOne(int locks, long roundTrip, long wait, long hold) throws Exception {
+        List<String> names =
+                IntStream.range(100, 100 + locks).mapToObj(Integer::toString).toList();
+        var unused = acquireByOtherClient(names.get(0), Duration.ofMillis(hold));
+        engineFixture.backend.onAcquire(request -> {
+            engineFixture.blockFor(Duration.ofMillis(roundTrip));
+            return request.get();
+        });
+
+        try (Leases leases = engineFixture.run(() -> acquireAll(names, Duration.ofMillis(wait)))) {
+            assertThat(leases.all()).hasSize(locks);
+        }
+        assertThat(engineFixture.backend.acquires).last().satisfies(call -> assertThat(
+                        call.request().answerWithin())
+                .isGreaterThan(Duration.ofMillis(roundTrip)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void transfersBehindALongHolderLeaveTheirFirstLockToDeposits(int heldLocks) {
+        IntStream.range(0, heldLocks).forEach(number -> acquireByOtherClient("z" + number, HOUR));
         Duration wait = Duration.ofSeconds(2);
         List<CompletableFuture<?>> deposits = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(List.of("a", "z"), wait));
+            List<String> accounts = List.of("a", "z" + i % heldLocks);
+            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(accounts, wait));
             engineFixture.clock.advance(Duration.ofMillis(50));
             deposits.add(engineFixture.manager.lock("a").callAsync(wait, CompletableFuture::completedFuture));
             engineFixture.clock.advance(Duration.ofMillis(50));
