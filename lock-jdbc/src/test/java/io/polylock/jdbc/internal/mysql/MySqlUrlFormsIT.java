@@ -30,8 +30,8 @@ class MySqlUrlFormsIT {
                 "mysql://address=(host=127.0.0.1)(port=PORT)/polylock?",
                 "mysql://[127.0.0.1:PORT,127.0.0.1:PORT]/polylock?",
                 "mysql://127.0.0.1:PORT, 127.0.0.1:PORT/polylock?",
-                "mariadb://address=(host=127.0.0.1)(port=PORT)(type=primary)/polylock?",
-                "mariadb://127.0.0.1:PORT?database=polylock"
+                "mariadb://address=(host=127.0.0.1)(port=PORT)(type=primary)/polylock?sslMode=disable",
+                "mariadb://127.0.0.1:PORT?database=polylock&sslMode=disable"
             })
     void aLockWorks(String form) throws SQLException {
         String url = "jdbc:"
