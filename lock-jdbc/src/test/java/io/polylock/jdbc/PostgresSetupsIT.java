@@ -18,6 +18,7 @@ import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -84,17 +85,7 @@ class PostgresSetupsIT {
     @TestFactory
     Stream<DynamicTest> credentials() throws Exception {
         OrdinarySetups onServer = new OrdinarySetups(SERVER.url());
-        try (Connection admin = SERVER.connectAsAdmin();
-                Statement sql = admin.createStatement();
-                ResultSet file = sql.executeQuery("SHOW hba_file")) {
-            assertThat(file.next()).isTrue();
-            Files.writeString(
-                    Path.of(file.getString(1)),
-                    "host all orders 127.0.0.1/32 scram-sha-256\n",
-                    StandardOpenOption.APPEND);
-            sql.execute(
-                    "SELECT pg_reload_conf(); CREATE ROLE orders LOGIN PASSWORD 'example'; GRANT ALL ON polylock TO orders");
-        }
+        createUserOrders(SERVER);
         String url = twoWaysToTheServer();
         return Stream.of(
                 onServer.onHikari("a schema for the initial statement", pool -> {
@@ -148,6 +139,36 @@ class PostgresSetupsIT {
                 assertThat(granted(backend, Outages.unused(Outages.PATIENCE))).isPositive();
                 assertThat(log.messages()).singleElement().asString().contains("cannot see the other hosts");
             }
+        }
+    }
+
+    @Test
+    void aLoginThatEndsAfterItsUserWasReplacedGetsNoRequest() throws Exception {
+        try (PostgresServer server = PostgresServer.start();
+                Connection admin = server.connectAsAdmin();
+                HikariDataSource pool = new HikariDataSource();
+                LockBackend backend = JdbcLockBackend.of(pool)) {
+            LockManager.open(server.url() + "&polylock.createTable=true").close();
+            createUserOrders(server);
+            pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:%1$s,localhost:%1$s/polylock".formatted(server.port()));
+            pool.setUsername("polylock");
+            pool.setPassword("example");
+            pool.setMaximumPoolSize(1);
+            pool.setValidationTimeout(Outages.PATIENCE.toMillis());
+            pool.setConnectionInitSql("SET lock_timeout = 0; SELECT pg_advisory_xact_lock_shared(7)");
+            var unused = granted(backend, Outages.unused(Outages.PATIENCE));
+            PlainSql.execute(
+                    admin,
+                    "ALTER TABLE polylock ADD CHECK (current_user = 'polylock') NOT VALID; SELECT pg_advisory_lock(7)");
+
+            for (String user : List.of("orders", "polylock")) {
+                pool.setUsername(user);
+                assertThatExceptionOfType(LockBackendException.class)
+                        .isThrownBy(() -> backend.tryAcquire(Outages.unused(Duration.ofSeconds(1))));
+            }
+            PlainSql.execute(admin, "SELECT pg_advisory_unlock(7)");
+
+            assertThat(backend.tryAcquire(Outages.unused(Outages.PATIENCE))).isInstanceOf(Acquisition.Granted.class);
         }
     }
 
@@ -229,6 +250,20 @@ class PostgresSetupsIT {
         Eventually.until(Outages.PATIENCE, () -> sql.queryForList(
                         "SELECT pid FROM pg_stat_activity WHERE application_name = 'closing'")
                 .isEmpty());
+    }
+
+    private static void createUserOrders(PostgresServer server) throws IOException, SQLException {
+        try (Connection admin = server.connectAsAdmin();
+                Statement sql = admin.createStatement();
+                ResultSet file = sql.executeQuery("SHOW hba_file")) {
+            assertThat(file.next()).isTrue();
+            Files.writeString(
+                    Path.of(file.getString(1)),
+                    "host all orders 127.0.0.1/32 scram-sha-256\n",
+                    StandardOpenOption.APPEND);
+            sql.execute(
+                    "SELECT pg_reload_conf(); CREATE ROLE orders LOGIN PASSWORD 'example'; GRANT ALL ON polylock TO orders");
+        }
     }
 
     private static String twoWaysToTheServer() {

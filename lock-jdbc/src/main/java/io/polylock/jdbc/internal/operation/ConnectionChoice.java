@@ -93,7 +93,7 @@ final class ConnectionChoice {
     }
 
     /**
-     * Returns false if the source was given up, so that the operation must borrow another connection.
+     * Returns false if the source or the connection was given up, so that the operation must borrow another connection.
      *
      * @throws io.polylock.LockBackendException if the connection leads to a wrong host
      */
@@ -114,6 +114,10 @@ final class ConnectionChoice {
             }
             new TimedConnection(borrowed.connection(), deadline).limitWait();
             return source.equals(next());
+        } else if (copy.filter(present -> present.hasFormerUser(borrowed.lent()))
+                .isPresent()) {
+            source.pool().replaceConnections();
+            return false;
         } else if (copy.isPresent()) {
             primaryOfCopy = Optional.of(borrowed.host());
         }

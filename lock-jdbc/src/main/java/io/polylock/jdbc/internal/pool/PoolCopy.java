@@ -2,16 +2,19 @@
 package io.polylock.jdbc.internal.pool;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.pool.ConnectionSource.Plan;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
@@ -27,14 +30,17 @@ public final class PoolCopy {
     private final ConnectionSource application;
     private final HikariDataSource original;
     private final String url;
-    private final AtomicReference<String> user;
+    private final AtomicReference<Optional<String>> user;
     private final ConnectionSource source;
+
+    /** The value of {@link #user} when the login of each connection began. */
+    private final Map<Connection, Optional<String>> logins = Collections.synchronizedMap(new WeakHashMap<>());
 
     private PoolCopy(ConnectionSource application, HikariDataSource original) {
         this.application = application;
         this.original = original;
         this.url = original.getJdbcUrl();
-        this.user = new AtomicReference<>(original.getUsername());
+        this.user = new AtomicReference<>(Optional.ofNullable(original.getUsername()));
         Plan plan = plan(Map.of());
         plan.config().setMaximumPoolSize(application.pool().concurrency());
         plan.config().setMaxLifetime(original.getMaxLifetime());
@@ -108,13 +114,20 @@ public final class PoolCopy {
         HikariDataSource copy = source.pool().hikari().orElseThrow();
         // An open connection keeps the locks working while the server refuses further logins.
         copy.setMinimumIdle(1);
-        String currentUser = original.getUsername();
+        Optional<String> currentUser = Optional.ofNullable(original.getUsername());
         if (!Objects.equals(user.getAndSet(currentUser), currentUser)) {
             source.pool().replaceConnections(); // the privileges of a user usually end soon after a rotation
         }
         if (isOfStarter(original)) {
             adoptMetrics(copy);
         }
+    }
+
+    /** Whether the user has changed since a connection began its login. A replacement misses the connections that are still logging in. */
+    public boolean hasFormerUser(Connection lent) {
+        return Optional.ofNullable(logins.get(LentConnection.ofDriver(lent)))
+                .filter(atLogin -> !atLogin.equals(user.get()))
+                .isPresent();
     }
 
     private synchronized void adoptMetrics(HikariDataSource copy) {
@@ -134,7 +147,10 @@ public final class PoolCopy {
             throw new SQLException("the application has closed the data source");
         }
         try {
-            return plan(DirectConnection.login(original)).connect(host);
+            Optional<String> atLogin = Objects.requireNonNull(user.get());
+            Connection opened = plan(DirectConnection.login(original)).connect(host);
+            logins.put(LentConnection.ofDriver(opened), atLogin);
+            return opened;
         } catch (RuntimeException e) {
             throw new SQLException("the settings of the pool gave no login", e);
         }
