@@ -36,6 +36,11 @@ class FalseAlarmsTest {
         assertPasses(rule, new Stall(10, TestTime.LONG_TTL.plusSeconds(1)), (correct, store) -> correct);
     }
 
+    @Test
+    void aRepeatedRenewalOvertakesTheFirstOne() {
+        assertPasses("OBS-1", new Stall(4, Duration.ofMillis(300)), (correct, store) -> correct);
+    }
+
     /** The simulated client has the feature, so {@link MemoryTckTest} runs these rules only on the other path of the manager. */
     @ParameterizedTest
     @ValueSource(strings = {"ASY-1", "ASY-2", "ASY-3", "ASY-5", "ASY-6", "CAL-1", "CAL-2", "MUL-1", "MUL-2", "MUL-3"})

@@ -108,6 +108,14 @@ final class LifeCycleMutants {
                         receiver.record(event);
                     }
                 }),
+                withEvents("O06", "reports the validity after a renewal as its margin", "OBS-1", receiver -> event -> {
+                    if (event instanceof LockEvent.Renewed renewed) {
+                        receiver.record(new LockEvent.Renewed(
+                                renewed.lockName(), renewed.ttl().minusMillis(20)));
+                    } else {
+                        receiver.record(event);
+                    }
+                }),
                 withEvents("O02", "reports contended more than once for each call", "OBS-2", receiver -> event -> {
                     receiver.record(event);
                     if (event instanceof LockEvent.Contended) {

@@ -26,6 +26,7 @@ import io.polylock.tck.internal.time.TooLateException;
 import io.polylock.tck.internal.time.WorkerThread;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -80,9 +81,13 @@ public abstract class ListenerRules extends WaitingRuleGroup {
         assertEquals(WokenBy.FIRST_ASK, acquired.wokenBy());
         assertEquals(lease.fencingToken(), acquired.fencingToken());
         assertBetween(Duration.ZERO, Duration.ofNanos(got - start), acquired.waited(), "waited");
-        for (LockEvent.Renewed renewed : listener.all(LockEvent.Renewed.class)) {
-            assertBetween(Duration.ofNanos(1), ttl.multipliedBy(3).dividedBy(4), renewed.margin(), "margin");
-        }
+        List<Duration> margins = listener.all(LockEvent.Renewed.class).stream()
+                .map(LockEvent.Renewed::margin)
+                .toList();
+        assertBetween(
+                Duration.ofNanos(1), ttl.multipliedBy(3).dividedBy(4), Collections.min(margins), "the least margin");
+        // The manager repeats a slow renewal, and the later of the two answers finds a lease that was just renewed.
+        assertBetween(Duration.ofNanos(1), ttl, Collections.max(margins), "the largest margin");
         LockEvent.Released released = listener.all(LockEvent.Released.class).get(0);
         assertEquals(ReleaseOutcome.RELEASED, released.outcome());
         assertBetween(least, most, released.held(), "held");
