@@ -16,13 +16,19 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.BatchRenewal;
+import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -104,8 +110,71 @@ class RedissonNameMapperIT {
     }
 
     @Test
+    void aFirstCallIsRefusedIfOnlyItsThreadKeepsTheName() {
+        ThreadLocal<String> tenant = ThreadLocal.withInitial(() -> "public:");
+        try (RedisServer server = RedisServer.start()) {
+            Config config = RedissonFixture.config(server.url());
+            config.setNameMapper(new Prefix(tenant::get));
+            RedissonClient client = Redisson.create(config);
+            try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
+                tenant.set("");
+
+                assertThatIllegalStateException()
+                        .isThrownBy(locks.lock("invoice")::tryAcquire)
+                        .withMessageContaining("name mapper");
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+
+    @Test
+    void aMapperThatRemembersItsPrefixMayGetItAfterTheManagerIsOpen() throws InterruptedException {
+        AtomicReference<String> setting = new AtomicReference<>("unset:");
+        Map<String, String> remembered = new ConcurrentHashMap<>();
+        try (RedisServer server = RedisServer.start()) {
+            Config config = RedissonFixture.config(server.url());
+            config.setNameMapper(new Prefix(() -> remembered.computeIfAbsent("prefix", absent -> setting.get())));
+            RedissonClient client = Redisson.create(config);
+            RedissonClient other = Redisson.create(RedissonFixture.config(server.url()));
+            try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
+                setting.set("app:");
+                other.getLock("app:invoice").lock();
+
+                assertThat(locks.lock("invoice").tryAcquire()).isEmpty();
+            } finally {
+                client.shutdown();
+                other.shutdown();
+            }
+        }
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // Java 17 has no other id of a thread
+    void theDefaultMapperLetsNotEvenTheFirstCallerWaitForAnotherThread() {
+        LongSupplier waits = () -> ManagementFactory.getThreadMXBean()
+                .getThreadInfo(Thread.currentThread().getId())
+                .getWaitedCount();
+        try (RedisServer server = RedisServer.start()) {
+            RedissonClient client = Redisson.create(RedissonFixture.config(server.url()));
+            try {
+                List<RedissonInternals> backends = Stream.generate(() -> RedissonInternals.of(client))
+                        .limit(20)
+                        .toList();
+                long before = waits.getAsLong();
+
+                backends.forEach(internals -> internals.keys().requireSameOnThisThread(new LockName("invoice")));
+
+                assertThat(waits.getAsLong()).isEqualTo(before);
+            } finally {
+                client.shutdown();
+            }
+        }
+    }
+
+    @Test
     @Tag("gate")
-    void aConstantPrefixLetsNoCallerWaitForAnotherThread() {
+    void aConstantPrefixLetsOnlyTheFirstCallerWaitForAnotherThread() throws InterruptedException {
         try (RedisServer server = RedisServer.start()) {
             Object mapper = new Object();
             Config config = RedissonFixture.config(server.url());
@@ -116,9 +185,10 @@ class RedissonNameMapperIT {
             }));
             RedissonClient client = Redisson.create(config);
             try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
+                locks.lock("first").tryAcquire().orElseThrow().close();
                 List<CompletableFuture<Lease>> calls;
                 synchronized (mapper) { // only this thread can map a name meanwhile
-                    calls = Stream.of("first", "second")
+                    calls = Stream.of("second", "third")
                             .map(name -> locks.lock(name).acquireAsync(Duration.ofMinutes(1)))
                             .toList();
                 }

@@ -2,7 +2,6 @@
 package io.polylock.redisson.internal.client;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.BestEffort;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.support.BackendThreads;
@@ -43,14 +42,14 @@ public final class MappedKeys {
         }
     }
 
-    /**
-     * Maps one name, so that not even the first call waits for another thread. The wait for it is short, because the mapper may need a class
-     * that this thread is initialising. A call reports a failure of the mapper.
-     */
+    /** Does not call the mapper, which may remember a setting that the application has yet to make. */
     MappedKeys(Function<LockName, String> mapper) {
         this.mapper = mapper;
-        LockName probe = new LockName("polylock-probe");
-        BestEffort.quietly(() -> affixes = Affixes.of(probe.value(), onOtherThread(probe, Duration.ofSeconds(1))));
+    }
+
+    /** Spares even the first call the other thread. Only for a mapper that is known to keep every name. */
+    void expectUnchangedNames() {
+        affixes = Optional.of(new Affixes("", ""));
     }
 
     /** Throws {@link IllegalStateException} if the mapper gives the calling thread another key. */
@@ -67,16 +66,16 @@ public final class MappedKeys {
         if (usual.isPresent()) {
             return usual.get();
         }
-        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name, TIME_LIMIT));
+        String key = Objects.requireNonNullElseGet(known.get(name), () -> onOtherThread(name));
         known.put(name, key);
         affixes = Affixes.of(name.value(), key);
         return key;
     }
 
-    private String onOtherThread(LockName name, Duration longest) {
+    private String onOtherThread(LockName name) {
         try {
             var key = CompletableFuture.supplyAsync(() -> mapper.apply(name), threads.pool("mapper"));
-            return threads.await(key, longest).orElseThrow();
+            return threads.await(key, TIME_LIMIT).orElseThrow();
         } catch (RejectedExecutionException noThread) {
             throw new LockBackendException(
                     LockBackendException.Outcome.NOT_APPLIED,

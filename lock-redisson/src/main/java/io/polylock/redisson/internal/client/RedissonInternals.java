@@ -45,6 +45,7 @@ import org.redisson.client.protocol.convertor.Convertor;
 import org.redisson.command.CommandAsyncExecutor;
 import org.redisson.command.CommandBatchService;
 import org.redisson.config.Config;
+import org.redisson.config.DefaultNameMapper;
 import org.redisson.config.MasterSlaveServersConfig;
 import org.redisson.connection.MasterSlaveEntry;
 
@@ -96,6 +97,18 @@ public final class RedissonInternals {
         this.client = client;
         this.config = client.getConfig();
         this.keys = new MappedKeys(name -> ((RedissonObject) client.getLock(name.value())).getRawName());
+        if (hasDefaultMapper()) {
+            keys.expectUnchangedNames();
+        }
+    }
+
+    /** False on Redisson 3, which has this method and this class in other places. */
+    private boolean hasDefaultMapper() {
+        try {
+            return executor().getServiceManager().getNameMapper().getClass() == DefaultNameMapper.class;
+        } catch (LinkageError redisson3) {
+            return false;
+        }
     }
 
     /**
