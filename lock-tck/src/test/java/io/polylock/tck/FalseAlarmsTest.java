@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.LockManager;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
@@ -39,6 +40,29 @@ class FalseAlarmsTest {
     @Test
     void aRepeatedRenewalOvertakesTheFirstOne() {
         assertPasses("OBS-1", new Stall(4, Duration.ofMillis(300)), (correct, store) -> correct);
+    }
+
+    @Test
+    void aStallOutlastsTheWaitBeforeAFailedRequestIsRepeated() {
+        AtomicBoolean once = new AtomicBoolean();
+        Mutant stalled = Mutant.ofEngine(
+                "correct",
+                "has no defect",
+                "ERR-4",
+                (backend, options, store) -> LockManager.of(
+                        new DelegatingBackend(backend) {
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                store.pass(once.getAndSet(true) ? Duration.ZERO : Duration.ofSeconds(1));
+                                return super.tryAcquire(request);
+                            }
+                        },
+                        options));
+
+        MutantRun run = MutantRun.of(stalled, new Stall(1, Duration.ofMillis(70)));
+
+        assertThat(run.verdict()).as(run.toString()).isEqualTo(MutantRun.Verdict.SURVIVED);
+        assertThat(run.repetitions()).hasSize(1);
     }
 
     /** The simulated client has the feature, so {@link MemoryTckTest} runs these rules only on the other path of the manager. */

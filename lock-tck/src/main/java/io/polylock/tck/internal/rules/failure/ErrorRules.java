@@ -260,7 +260,10 @@ public abstract class ErrorRules extends WaitingRuleGroup {
 
         for (FaultyBackend backend : backends) {
             int requests = backend.acquires.get();
-            assertTrue(requests > 1 && requests <= 10, requests + " requests in 0.7 s");
+            assertTrue(requests <= 10, requests + " requests in 0.7 s");
         }
+        time().assertInTime(
+                        backends.stream().allMatch(backend -> backend.acquires.get() > 1),
+                        "a failed request was not repeated within 0.7 s");
     }
 }
