@@ -14,6 +14,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.tck.history.Hold;
 import io.polylock.tck.internal.fixture.ProcessRule;
 import io.polylock.tck.internal.fixture.RuleGroup;
+import io.polylock.tck.internal.fixture.SaturatesStore;
 import io.polylock.tck.internal.process.LeaseReport;
 import io.polylock.tck.internal.process.WorkerMain;
 import io.polylock.tck.internal.process.WorkerMain.Command;
@@ -137,6 +138,7 @@ public abstract class ProcessRules extends RuleGroup {
 
     @Test
     @Tag("twenty-jvms")
+    @SaturatesStore
     @DisplayName(
             "PRO-3 MUST serve twenty processes that compete for one lock one at a time, with increasing fencing tokens")
     void pro3_twentyProcessesShareOneLock(@TempDir Path directory) throws Exception {
