@@ -16,6 +16,7 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.tck.internal.fixture.BackendRule;
+import io.polylock.tck.internal.fixture.ListsAllLocks;
 import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.Requests;
 import io.polylock.tck.internal.fixture.RuleGroup;
@@ -176,6 +177,7 @@ public abstract class FeatureRules extends RuleGroup {
 
     @Test
     @ManagerRule
+    @ListsAllLocks
     @DisplayName(
             "INS-2 MUST list every lock that is held from the first page to the last, and no lock that had expired before, in pages of 1 to 1,000")
     void ins2_listsTheLocks() {
