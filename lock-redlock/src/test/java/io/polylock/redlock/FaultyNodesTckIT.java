@@ -118,6 +118,17 @@ class FaultyNodesTckIT {
                     "not verified: that closing ends the threads of requests to a hanging node before their timeout");
         }
 
+        /**
+         * An earlier rule can leave its lock on a single node until the TTL ends. If other nodes are faulty, the holder is then
+         * unknown, and the list rightly fails. INS-2 runs alone, so this affects no other rule.
+         */
+        @BeforeEach
+        void removeEarlierLocksBeforeListing(TestInfo test) {
+            if (test.getTestMethod().orElseThrow().getName().equals("ins2_listsTheLocks")) {
+                quorum.forget();
+            }
+        }
+
         @Override
         protected LockBackend createBackend() {
             return quorum.open();
