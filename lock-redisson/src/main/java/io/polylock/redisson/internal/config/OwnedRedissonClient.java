@@ -3,6 +3,7 @@ package io.polylock.redisson.internal.config;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.util.concurrent.SingleThreadEventExecutor;
 import io.polylock.internal.support.DaemonThreads;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
@@ -83,7 +84,10 @@ public final class OwnedRedissonClient implements AutoCloseable {
         return hasMainEnded;
     }
 
-    /** Redisson may still reconnect after Netty has closed its channels for the shutdown. Such a connection would stay open for ever. */
+    /**
+     * Closes the connections that a shutdown would leave open for ever. Redisson may still reconnect after Netty has closed its
+     * channels, and Netty 4.2 does not close those of an event loop that is running a task when the shutdown begins.
+     */
     record LateChannels(NettyHook next, AtomicBoolean closed) implements NettyHook {
 
         @Override
@@ -96,6 +100,12 @@ public final class OwnedRedissonClient implements AutoCloseable {
             next.afterChannelInitialization(channel);
             if (closed.get()) {
                 Future<?> unused = channel.close();
+            } else if (channel.eventLoop() instanceof SingleThreadEventExecutor loop) {
+                Runnable close = () -> {
+                    Future<?> unused = channel.close();
+                };
+                loop.addShutdownHook(close);
+                Future<?> unused = channel.closeFuture().addListener(ended -> loop.removeShutdownHook(close));
             }
         }
     }
