@@ -41,8 +41,10 @@ final class QuorumRows {
                 .flatMap(procedure -> Stream.of(procedure.on(3), procedure.on(5)));
     }
 
+    /** They run alone, because the heavy traffic of the other short rows can delay the first call of a client for seconds. */
     static Stream<Row<?>> shortRows() {
-        return Stream.of(RESTART_EMPTY.withShortTtlOn(3), RESTART.on(3), KILLED.on(3), HANGS.on(5), REFUSES.on(3));
+        return Stream.of(RESTART_EMPTY.withShortTtlOn(3), RESTART.on(3), KILLED.on(3), HANGS.on(5), REFUSES.on(3))
+                .map(Row::alone);
     }
 
     /** The longest rows come first. */
