@@ -23,6 +23,7 @@ import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -313,6 +314,7 @@ class AcquireAsyncTest {
 
     @Test
     void aThousandWaitersNeedFewThreads() {
+        Set<Thread> before = Set.copyOf(Thread.getAllStackTraces().keySet());
         engineFixture.acquireByOtherClient(HOUR);
         List<CompletableFuture<Lease>> all = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -320,7 +322,7 @@ class AcquireAsyncTest {
         }
         engineFixture.clock.advance(Duration.ofSeconds(19));
         long threads = Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("polylock-"))
+                .filter(thread -> !before.contains(thread) && thread.getName().startsWith("polylock-"))
                 .count();
         assertThat(threads).isLessThan(20);
         assertThat(engineFixture.backend.acquires).hasSizeLessThan(10);

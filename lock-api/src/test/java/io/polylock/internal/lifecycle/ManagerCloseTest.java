@@ -19,6 +19,7 @@ import io.polylock.spi.Ownership;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -237,16 +238,18 @@ class ManagerCloseTest {
 
     @Test
     void aClosedManagerLeavesNoThreadBehind() throws Exception {
+        // A thread of an earlier test may still wait for a virtual clock that no longer moves.
+        Set<Thread> before = Set.copyOf(Thread.getAllStackTraces().keySet());
         ManagerOptions withoutGrace = ManagerOptions.DEFAULTS.withCloseGrace(Duration.ZERO);
         ScriptedBackend scriptedBackend = new ScriptedBackend(MemoryLockBackend.create(), LockClock.system());
         try (LockManager locks = LockManager.of(scriptedBackend, withoutGrace)) {
             Lease lease = locks.lock("threads").withTtl(Duration.ofSeconds(6)).acquire(Duration.ZERO);
             lease.onLost(cause -> {});
             waitUntil(() -> !scriptedBackend.renewals.isEmpty());
-            assertThat(polylockThreads()).isNotEmpty();
+            assertThat(polylockThreadsExcept(before)).isNotEmpty();
         }
-        waitUntil(() -> polylockThreads().isEmpty());
-        assertThat(polylockThreads()).isEmpty();
+        waitUntil(() -> polylockThreadsExcept(before).isEmpty());
+        assertThat(polylockThreadsExcept(before)).isEmpty();
     }
 
     private static void waitUntil(BooleanSupplier done) {
@@ -257,9 +260,9 @@ class ManagerCloseTest {
         }
     }
 
-    private static List<String> polylockThreads() {
+    private static List<String> polylockThreadsExcept(Set<Thread> before) {
         return Thread.getAllStackTraces().keySet().stream()
-                .filter(Thread::isAlive)
+                .filter(thread -> thread.isAlive() && !before.contains(thread))
                 .map(Thread::getName)
                 .filter(name -> name.startsWith("polylock-"))
                 .toList();
