@@ -40,7 +40,7 @@ public final class SeveralLocks {
 
     /**
      * The first lock and the missed one of each call that has failed even with overtime. A long holder is the likely cause, so more overtime
-     * would only block the first lock. Calls for these locks therefore get none, until one of them succeeds.
+     * would only block the first lock. Calls for these locks therefore get none for a while.
      */
     private final RecentValues<Boolean> stalled;
 
@@ -85,7 +85,6 @@ public final class SeveralLocks {
                 roundSize = round.missed().isPresent() ? 2 : Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
             leases.forEach(LeaseHandle::requireHeld);
-            locks.forEach(lock -> stalled.set(lock.name(), Optional.empty()));
             return leases;
         } catch (InterruptedException | RuntimeException | Error e) {
             Collections.reverse(leases);

@@ -154,6 +154,30 @@ class AcquireAllTest {
     }
 
     @Test
+    void transfersBehindLongHoldersLeaveTheirFirstLockToOtherTransfers() {
+        Duration wait = Duration.ofSeconds(2);
+        List<CompletableFuture<?>> toFreeAccount = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            List<String> blocked = List.of("a", "z" + i);
+            var unusedHolder = acquireByOtherClient(blocked.get(1), HOUR);
+            var unusedTransfer = engineFixture.clock.fork(() -> acquireAll(blocked, wait));
+            engineFixture.clock.advance(Duration.ofMillis(50));
+            toFreeAccount.add(engineFixture.clock.fork(() -> {
+                try (Leases leases = acquireAll(List.of("a", "b"), wait)) {
+                    return leases.all();
+                }
+            }));
+            engineFixture.clock.advance(Duration.ofMillis(50));
+        }
+        engineFixture.clock.advance(wait.multipliedBy(2));
+
+        assertThat(toFreeAccount)
+                .allMatch(CompletableFuture::isDone)
+                .filteredOn(CompletableFuture::isCompletedExceptionally)
+                .hasSizeLessThan(5);
+    }
+
+    @Test
     void aWaitingCallCountsOnceTowardTheLimit() throws Exception {
         var unused = acquireByOtherClient("a", Duration.ofSeconds(2));
         LockManager manager = LockManager.of(
