@@ -39,6 +39,20 @@ class MySqlSetupsIT {
     }
 
     @TestFactory
+    Stream<DynamicTest> settings() {
+        return Stream.of(
+                setups.onHikari("an initial statement that turns autocommit off", pool -> {
+                    pool.setJdbcUrl(list);
+                    pool.setAutoCommit(false);
+                    pool.setConnectionInitSql("SET autocommit = 0");
+                }),
+                setups.warningOfHosts().onHikari("MariaDB's driver with the scheme of MySQL", pool -> {
+                    pool.setJdbcUrl(list.replace("jdbc:mariadb:", "jdbc:mysql:") + "&permitMysqlScheme=true");
+                    pool.setDriverClassName("org.mariadb.jdbc.Driver");
+                }));
+    }
+
+    @TestFactory
     Stream<DynamicTest> urls() {
         String twoProxies = list.replace("127.0.0.1:" + READER.port(), "localhost:" + WRITER.port());
         return Stream.of(
