@@ -40,7 +40,8 @@ public final class SeveralLocks {
 
     /**
      * The first lock and the missed one of each call that has failed even with overtime. A long holder is the likely cause, so more overtime
-     * would only block the first lock. Calls for these locks therefore get none for a while.
+     * would only block the first lock. Calls for these locks therefore get none, until a call gets a missed lock. A success with
+     * only the first lock says nothing about that holder.
      */
     private final RecentValues<Boolean> stalled;
 
@@ -85,6 +86,9 @@ public final class SeveralLocks {
                 roundSize = round.missed().isPresent() ? 2 : Math.min(AcquireRound.MOST_LOCKS, 2 * roundSize);
             }
             leases.forEach(LeaseHandle::requireHeld);
+            if (locks.stream().skip(1).anyMatch(lock -> stalled.get(lock.name()).isPresent())) {
+                locks.forEach(lock -> stalled.set(lock.name(), Optional.empty()));
+            }
             return leases;
         } catch (InterruptedException | RuntimeException | Error e) {
             Collections.reverse(leases);
