@@ -46,8 +46,10 @@ class MySqlSetupsIT {
                     pool.setAutoCommit(false);
                     pool.setConnectionInitSql("SET autocommit = 0");
                 }),
-                setups.warningOfHosts().onHikari("MariaDB's driver with the scheme of MySQL", pool -> {
-                    pool.setJdbcUrl(list.replace("jdbc:mariadb:", "jdbc:mysql:") + "&permitMysqlScheme=true");
+                setups.onHikari("MariaDB's driver with the scheme of MySQL", pool -> {
+                    // Connector/J refuses this value of sslMode.
+                    pool.setJdbcUrl(
+                            list.replace("jdbc:mariadb:", "jdbc:mysql:") + "&permitMysqlScheme=true&sslMode=disable");
                     pool.setDriverClassName("org.mariadb.jdbc.Driver");
                 }));
     }

@@ -43,7 +43,7 @@ final class OrdinarySetups {
     }
 
     /** For data sources with a list of hosts that the backend uses as they are. */
-    OrdinarySetups warningOfHosts() {
+    private OrdinarySetups warningOfHosts() {
         return new OrdinarySetups(primary, List.of("cannot see the other hosts"));
     }
 

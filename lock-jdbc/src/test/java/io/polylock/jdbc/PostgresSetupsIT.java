@@ -100,6 +100,12 @@ class PostgresSetupsIT {
                     pool.setJdbcUrl(url + "&user=polylock");
                     pool.setConnectionInitSql("SELECT pg_sleep(1.2)");
                 }),
+                onServer.onHikari("an initial statement that begins a transaction", pool -> {
+                    pool.setJdbcUrl(url + "&user=polylock");
+                    pool.setAutoCommit(false);
+                    pool.setIsolateInternalQueries(true);
+                    pool.setConnectionInitSql("BEGIN");
+                }),
                 onServer.onHikari("user in the URL", pool -> {
                     pool.setJdbcUrl(url + "&user=orders");
                     pool.setPassword("example");

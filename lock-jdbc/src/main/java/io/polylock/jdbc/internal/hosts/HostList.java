@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.net.URLEncoder;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -44,7 +46,7 @@ public final class HostList {
         // HikariCP lets its password override the properties only if it has a user too.
         login.forEach(login.containsKey("user") ? properties::put : properties::putIfAbsent);
         String database = Objects.requireNonNullElse(pool.getCatalog(), "");
-        String place = pool.getJdbcUrl()
+        String place = urlWithSchemeOfDriver(pool)
                 .split("\\?", 2)[0]
                 .replaceFirst("^(jdbc:m[a-z]+):(?:sequential|failover|load-?balance):", "$1:")
                 .replaceFirst("^(jdbc:m[a-z]+://[^/]*)/?$", "$1/" + Matcher.quoteReplacement(database));
@@ -69,5 +71,22 @@ public final class HostList {
             options.putIfAbsent("socketTimeout", "socketTimeout=" + Hosts.SURVEY_TIME.toMillis());
         }
         return place + "?" + String.join("&", options.values());
+    }
+
+    /** The backend selects the driver by the scheme, but MariaDB's driver can also serve a {@code jdbc:mysql:} URL. */
+    private static String urlWithSchemeOfDriver(HikariDataSource pool) {
+        String url = pool.getJdbcUrl();
+        return url.startsWith("jdbc:mysql:") && hasMariaDbDriver(pool) ? url.replaceFirst("mysql", "mariadb") : url;
+    }
+
+    private static boolean hasMariaDbDriver(HikariDataSource pool) {
+        try {
+            String driver = pool.getDriverClassName() != null
+                    ? pool.getDriverClassName()
+                    : DriverManager.getDriver(pool.getJdbcUrl()).getClass().getName();
+            return driver.equals("org.mariadb.jdbc.Driver");
+        } catch (SQLException noDriver) {
+            return false;
+        }
     }
 }

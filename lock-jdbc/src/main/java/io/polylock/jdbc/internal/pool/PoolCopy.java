@@ -5,11 +5,9 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.SqlErrors;
-import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.hosts.HostList;
 import io.polylock.jdbc.internal.pool.ConnectionSource.Plan;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.Map;
@@ -26,9 +24,8 @@ import java.util.stream.Stream;
  */
 public final class PoolCopy {
 
-    private static final String MARIADB_DRIVER = "org.mariadb.jdbc.Driver";
-    private static final Set<String> DRIVERS =
-            Set.of("org.postgresql.Driver", "com.mysql.cj.jdbc.Driver", "com.mysql.jdbc.Driver", MARIADB_DRIVER);
+    private static final Set<String> DRIVERS = Set.of(
+            "org.postgresql.Driver", "com.mysql.cj.jdbc.Driver", "com.mysql.jdbc.Driver", "org.mariadb.jdbc.Driver");
 
     private final ConnectionSource application;
     private final HikariDataSource original;
@@ -49,11 +46,11 @@ public final class PoolCopy {
         plan.config().setMaxLifetime(original.getMaxLifetime());
         plan.config().setKeepaliveTime(original.getKeepaliveTime());
         this.source = ConnectionSource.openPool(
-                new Plan(plan.config(), plan.hosts(), plan.nodes(), opened -> {
-                    setUp(opened);
-                    // The settings of the backend come last, so that the initial statement cannot undo them.
-                    return TimedConnection.probe(opened, () -> plan.setup().apply(opened));
-                }),
+                new Plan(
+                        plan.config(),
+                        plan.hosts(),
+                        plan.nodes(),
+                        opened -> setUp(plan.setup().apply(opened))),
                 this::connect);
     }
 
@@ -61,7 +58,7 @@ public final class PoolCopy {
     public static Optional<PoolCopy> of(ConnectionSource application) {
         try {
             return plainPool(application)
-                    .filter(pool -> HostList.isIn(pool.getJdbcUrl()) && !hasMariaDbDriverForMySqlUrl(pool))
+                    .filter(pool -> HostList.isIn(pool.getJdbcUrl()))
                     .map(pool -> new PoolCopy(application, pool));
         } catch (IllegalArgumentException notCopyable) {
             return Optional.empty();
@@ -85,22 +82,6 @@ public final class PoolCopy {
                         && (isOfStarter(pool) || !overridesGetConnection(pool))
                 ? Optional.of(pool)
                 : Optional.empty();
-    }
-
-    /** The copy of such a pool would use Connector/J, which reads the password and the options of the URL differently. */
-    private static boolean hasMariaDbDriverForMySqlUrl(HikariDataSource pool) {
-        return pool.getJdbcUrl().startsWith("jdbc:mysql:") && driverOf(pool).equals(Optional.of(MARIADB_DRIVER));
-    }
-
-    private static Optional<String> driverOf(HikariDataSource pool) {
-        try {
-            return Optional.of(
-                    pool.getDriverClassName() != null
-                            ? pool.getDriverClassName()
-                            : DriverManager.getDriver(pool.getJdbcUrl()).getClass().getName());
-        } catch (SQLException noDriver) {
-            return Optional.empty();
-        }
     }
 
     private static boolean isOfStarter(HikariDataSource pool) {
@@ -176,7 +157,7 @@ public final class PoolCopy {
     }
 
     /** Prepares a session as the original does. HikariCP would run these steps under the copy's short timeout for validations. */
-    private void setUp(Connection connection) throws SQLException {
+    private Connection setUp(Connection connection) throws SQLException {
         connection.setNetworkTimeout(Runnable::run, (int) Math.min(original.getValidationTimeout(), Integer.MAX_VALUE));
         if (original.getCatalog() != null) {
             connection.setCatalog(original.getCatalog());
@@ -186,7 +167,11 @@ public final class PoolCopy {
         }
         if (original.getConnectionInitSql() != null) {
             PlainSql.execute(connection, original.getConnectionInitSql());
+            // The statement may have turned autocommit off or begun a transaction. The driver undoes both only if its mode changes.
+            connection.setAutoCommit(false);
+            connection.setAutoCommit(true);
         }
+        return connection;
     }
 
     private Plan plan(Map<String, String> login) {
