@@ -167,7 +167,8 @@ public final class PoolCopy {
         }
         if (original.getConnectionInitSql() != null) {
             PlainSql.execute(connection, original.getConnectionInitSql());
-            // The statement may have turned autocommit off or begun a transaction. The driver undoes both only if its mode changes.
+            // The statement may have turned autocommit off or begun a transaction. The driver undoes both only if its
+            // mode changes.
             connection.setAutoCommit(false);
             connection.setAutoCommit(true);
         }
