@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
+import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.HastyRequests.fresh;
 import static io.polylock.servers.testing.HastyRequests.watch;
-import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.polylock.LockBackendException;
 import io.polylock.redis.RedisLockBackendFactory;
 import io.polylock.servers.RedisQuorum;
 import io.polylock.servers.ServerProxy;
@@ -36,8 +38,12 @@ class NodeRecoveryIT {
             RecordingSignalListener listener = new RecordingSignalListener();
             watch(backend, "job", listener);
 
-            List.of(first, second, third).forEach(ServerProxy::dropSilently);
-            failure(() -> backend.renew(held));
+            // While the background check of a node uses its only connection, the renewal opens a new one, which works.
+            until(Duration.ofSeconds(10), () -> {
+                listener.forgetGaps();
+                List.of(first, second, third).forEach(ServerProxy::dropSilently);
+                return catchThrowableOfType(LockBackendException.class, () -> backend.renew(held)) != null;
+            });
 
             assertThat(listener.awaitGap()).as("subscribed again").isTrue();
             backend.release(held);
