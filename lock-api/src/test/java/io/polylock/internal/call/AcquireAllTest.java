@@ -178,6 +178,24 @@ class AcquireAllTest {
     }
 
     @Test
+    void aCallThatGetsAMissedLockRestoresTheOvertime() throws Exception {
+        List<String> accounts = List.of("a", "b");
+        Duration wait = Duration.ofSeconds(1);
+        Duration mostOfTheWait = Duration.ofMillis(900);
+        acquireByOtherClient("a", mostOfTheWait);
+        acquireByOtherClient("b", HOUR);
+        assertThat(engineFixture.failureOf(() -> acquireAll(accounts, wait))).isInstanceOf(LockTimeoutException.class);
+        engineFixture.store.evict("b");
+        acquireAll(accounts, Duration.ZERO).close();
+
+        acquireByOtherClient("a", mostOfTheWait);
+        acquireByOtherClient("b", wait.plusMillis(50));
+        try (Leases leases = engineFixture.run(() -> acquireAll(accounts, wait))) {
+            assertThat(leases.all()).extracting(Lease::lockName).isEqualTo(accounts);
+        }
+    }
+
+    @Test
     void aWaitingCallCountsOnceTowardTheLimit() throws Exception {
         var unused = acquireByOtherClient("a", Duration.ofSeconds(2));
         LockManager manager = LockManager.of(
