@@ -59,6 +59,15 @@ class RushSimulationTest {
         assertThat(served.overtakers()).isZero();
     }
 
+    /** With these seeds, the wait of a transfer ends during the hand-over of its second lock. */
+    @Tag("gate")
+    @ParameterizedTest
+    @ValueSource(longs = {11, 16})
+    void theShortRestOfAWaitDoesNotChangeTheOrder(long seed) {
+        assertThat(new Bank(seed, Setup.ofRush(1, List.of())).run().overtakers())
+                .isZero();
+    }
+
     @Tag("search")
     @ParameterizedTest
     @EnumSource(

@@ -135,8 +135,18 @@ public final class WaitQueue {
         if (waiter.remainingNanos(now) <= 0 && (isFirst(waiter) || waiter.wasPostponed)) {
             overload.timedOut();
             if (waiter.state == State.HANDOVER_PENDING) {
-                overload.answerCameLate(now);
+                answerCameLate(waiter, now);
             }
+        }
+    }
+
+    /**
+     * A wait that is shorter than the overtime says nothing about the store. The rest of the wait of an {@code acquireAll} can be too
+     * short for any answer.
+     */
+    private void answerCameLate(Waiter waiter, long now) {
+        if (waiter.waitNanos() >= overtime.longestNanos()) {
+            overload.answerCameLate(now);
         }
     }
 
@@ -266,7 +276,7 @@ public final class WaitQueue {
             headSchedule.notGranted(result, now);
         }
         if (result instanceof AttemptResult.Failed failed && failed.evidence() == AttemptResult.Failed.Evidence.WEAK) {
-            overload.answerCameLate(now);
+            answerCameLate(waiter, now);
         }
         waiter.isAskingAsAdmitted = false;
         readers.notGranted(result);
