@@ -181,6 +181,34 @@ class RedlockBackendTest {
     }
 
     @Test
+    void aReleaseOnAMinorityMayHaveFreedTheLock() {
+        LockRequest request = request();
+        stores.get(0).setNetwork(Network.REFUSES);
+        token(backend.tryAcquire(request));
+        stores.subList(1, 3).forEach(store -> store.setNetwork(Network.REFUSES));
+
+        assertThatThrownBy(() -> backend.release(request))
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
+
+        stores.forEach(store -> store.setNetwork(Network.UP));
+        try (RedlockBackend other = client()) {
+            assertThat(token(other.tryAcquire(request()))).isPositive();
+        }
+    }
+
+    @Test
+    void aReleaseThatReachesNoNodeIsNotApplied() {
+        LockRequest request = request();
+        token(backend.tryAcquire(request));
+        stores.forEach(store -> store.setNetwork(Network.REFUSES));
+
+        assertThatThrownBy(() -> backend.release(request))
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+    }
+
+    @Test
     void aSplitVoteIsContentionAndIsGivenBack() {
         LockRequest[] others = {request(), request()};
         for (int i = 0; i < 3; i++) {

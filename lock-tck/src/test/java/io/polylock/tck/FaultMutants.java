@@ -486,6 +486,20 @@ final class FaultMutants {
                                 return Ownership.ABSENT;
                             }
                         }),
+                ofBackend(
+                        "F118",
+                        "applies a release that it has reported as refused",
+                        "STO-10",
+                        (correct, store) -> new DelegatingBackend(correct) {
+                            private final Set<OwnerToken> releasedBefore = ConcurrentHashMap.newKeySet();
+
+                            @Override
+                            public Ownership release(LockRequest request) {
+                                boolean isFirst = releasedBefore.add(request.owner());
+                                Ownership found = super.release(request);
+                                return isFirst ? found : Ownership.ABSENT;
+                            }
+                        }),
                 betweenEngineAndBackend(
                         "F117", "ignores that a lock expired early", "STO-11", FaultMutants::ignoringLosses),
                 betweenEngineAndBackend(

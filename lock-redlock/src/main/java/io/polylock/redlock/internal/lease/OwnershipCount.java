@@ -64,7 +64,16 @@ record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
     }
 
     /** Throws {@link LockBackendException} if neither side has a majority. */
-    Ownership result(LockName name) {
+    Ownership renewalResult(LockName name) {
+        return result(name, answers.count(Ownership.HELD));
+    }
+
+    /** Like {@link #renewalResult}. A release on one node makes the outcome unknown, because the lease may have had no node to spare. */
+    Ownership releaseResult(LockName name) {
+        return result(name, answers.count(Ownership.HELD) > 0 ? quorum.majority() : 0);
+    }
+
+    private Ownership result(LockName name, int applied) {
         if (isHeld()) {
             return Ownership.HELD;
         }
@@ -72,6 +81,6 @@ record OwnershipCount(Quorum quorum, Answers<Ownership> answers) {
             boolean isTaken = answers.count(Ownership.OTHER_OWNER) > answers.count(Ownership.ABSENT);
             return isTaken ? Ownership.OTHER_OWNER : Ownership.ABSENT;
         }
-        throw quorum.unavailable("lock '" + name + "'", answers.count(Ownership.HELD), answers.failures());
+        throw quorum.unavailable("lock '" + name + "'", applied, answers.failures());
     }
 }

@@ -28,7 +28,7 @@ public final class QuorumRelease {
         return OwnershipCount.ask(quorum, request.answerWithin(), patience, OwnershipCount::isReleased, this::send)
                 .thenApply(count -> {
                     // A release that fails is not repeated, because its caller decides about that.
-                    Ownership result = count.result(request.name());
+                    Ownership result = count.releaseResult(request.name());
                     for (QuorumNode node : quorum.nodes()) {
                         CompletableFuture<Ownership> sent =
                                 count.answers().requests().get(node);

@@ -102,7 +102,7 @@ public final class QuorumRenewal {
     }
 
     private Ownership result(LockRequest request, OwnershipCount count) {
-        Ownership ownership = count.result(request.name());
+        Ownership ownership = count.renewalResult(request.name());
         if (ownership != Ownership.HELD) {
             var unused = forEach(count, Ownership.HELD, node -> node.releases().releaseInBackground(request));
             quorum.nodes().stream()

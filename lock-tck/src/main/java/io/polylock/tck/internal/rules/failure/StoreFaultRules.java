@@ -419,14 +419,18 @@ public abstract class StoreFaultRules extends RuleGroup {
             state.act().accept(new LockName(environment().newLockName()));
             assertThrows(LockBackendException.class, () -> backend.tryAcquire(withShortLimit(wanted)), state.what());
             assertHeldIfAnswered(state, () -> backend.renew(withShortLimit(holder)));
-            boolean free = assertHeldIfAnswered(state, () -> backend.release(withShortLimit(released)));
+            Optional<Outcome> failedRelease =
+                    assertHeldIfAnswered(state, () -> backend.release(withShortLimit(released)));
             faults().heal();
 
             assertTrue(environment().isFree(backend, wanted.name().value()), "a refused request was applied: " + state);
             assertHeld(backend.renew(holder));
             assertHeld(backend.release(holder));
-            if (!free) {
-                assertHeld(backend.release(released));
+            if (failedRelease.equals(Optional.of(Outcome.UNKNOWN))) {
+                // The first release may have freed the lock.
+                assertNotEquals(Ownership.OTHER_OWNER, backend.release(released), state.what());
+            } else if (failedRelease.isPresent()) {
+                assertEquals(Ownership.HELD, backend.release(released), "a refused release was applied: " + state);
             }
             assertTrue(environment().isFree(backend, released.name().value()), state.what());
         }
@@ -437,13 +441,13 @@ public abstract class StoreFaultRules extends RuleGroup {
         return request.withAnswerWithin(TestTime.SHORT_WAIT);
     }
 
-    /** Returns true if the request was answered, which it must be with HELD. */
-    private static boolean assertHeldIfAnswered(Intervention state, Supplier<Ownership> request) {
+    /** Returns the outcome if the request has failed. An answer must be HELD. */
+    private static Optional<Outcome> assertHeldIfAnswered(Intervention state, Supplier<Ownership> request) {
         try {
             assertEquals(Ownership.HELD, request.get(), state.what());
-            return true;
+            return Optional.empty();
         } catch (LockBackendException e) {
-            return false;
+            return Optional.of(e.outcome());
         }
     }
 
