@@ -41,6 +41,10 @@ record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implement
                 Executors.newSingleThreadScheduledExecutor());
     }
 
+    int silentServers() {
+        return kind == Kind.DEAD || kind == Kind.HANGS ? count : 0;
+    }
+
     void begin(List<RedisServer> servers) {
         for (RedisServer server : servers.subList(0, count)) {
             switch (kind) {

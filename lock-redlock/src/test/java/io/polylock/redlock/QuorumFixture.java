@@ -24,7 +24,7 @@ import redis.clients.jedis.Transaction;
 
 /**
  * Redis servers that form a new quorum, and faults that are injected into all of them at the same time. The first servers may
- * have a permanent {@link NodeFault}; the other faults are not injected into them.
+ * have a permanent {@link NodeFault}; the other faults, except an exhausted pool, are not injected into them.
  */
 final class QuorumFixture implements FaultInjector, AutoCloseable {
 
@@ -215,20 +215,24 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
     @Override
     public Way openWay() {
         List<Way> ways = faults.stream().map(FaultInjector::openWay).toList();
-        return new QuorumWay(ways, withFaultyNodes(ways.stream().map(Way::backend)));
+        return new QuorumWay(
+                ways, withFirstNodes(nodeFault.count(), ways.stream().map(Way::backend)));
     }
 
+    /** Includes the faulty servers that answer, because they would apply a request that must get no connection. */
     @Override
     public Pool exhaustPool() {
-        List<Pool> pools = faults.stream().map(FaultInjector::exhaustPool).toList();
-        return new QuorumPool(pools, withFaultyNodes(pools.stream().map(Pool::backend)));
+        List<Pool> pools = servers.stream()
+                .skip(nodeFault.silentServers())
+                .map(server -> new RedisNodeFixture().exhaust(server.url()))
+                .toList();
+        return new QuorumPool(
+                pools, withFirstNodes(nodeFault.silentServers(), pools.stream().map(Pool::backend)));
     }
 
-    private RedlockBackend withFaultyNodes(Stream<LockBackend> others) {
+    private RedlockBackend withFirstNodes(int count, Stream<LockBackend> others) {
         return RedlockBackend.of(
-                Stream.concat(nodes(servers.subList(0, nodeFault.count())).stream(), others)
-                        .toList(),
-                OPTIONS);
+                Stream.concat(nodes(servers.subList(0, count)).stream(), others).toList(), OPTIONS);
     }
 
     @Override
