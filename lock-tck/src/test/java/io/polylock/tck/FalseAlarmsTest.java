@@ -8,12 +8,14 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
+import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
@@ -114,6 +116,40 @@ class FalseAlarmsTest {
                 }
                 store.pass(request.ttl().equals(TestTime.LONG_TTL) ? measured : needed);
                 return super.tryAcquire(request);
+            }
+        });
+    }
+
+    /** PostgreSQL sends no signal if a request that was in flight at the release has acquired the lock. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ARQ-3", "SIG-1", "WAI-2", "WAY-10"})
+    void aReleaseOvertakesTheRequestOfAWaitingCall(String rule) {
+        assertPasses(rule, Stall.NONE, (correct, store) -> new DelegatingBackend(signallingFreeLocks(correct, store)) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                store.pass(Duration.ofMillis(80));
+                return super.tryAcquire(request);
+            }
+        });
+    }
+
+    private static LockBackend signallingFreeLocks(LockBackend correct, SimulatedStore store) {
+        Inspection inspection = correct.feature(Inspection.class).orElseThrow();
+        return FaultMutants.withSignalListener(correct, listener -> new ReleaseSignals.SignalListener() {
+            @Override
+            public void released() {
+                store.pass(Duration.ofMillis(50));
+                if (inspection
+                        .list(Optional.empty(), 1, TestTime.TIMEOUT)
+                        .holders()
+                        .isEmpty()) {
+                    listener.released();
+                }
+            }
+
+            @Override
+            public void gap() {
+                listener.gap();
             }
         });
     }

@@ -21,6 +21,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.ResendingClient;
 import io.polylock.tck.FaultInjector.Way;
 import io.polylock.tck.internal.fixture.BackendRule;
@@ -29,6 +30,7 @@ import io.polylock.tck.internal.fixture.ManagerRule;
 import io.polylock.tck.internal.fixture.Requests;
 import io.polylock.tck.internal.fixture.UsesFaults;
 import io.polylock.tck.internal.fixture.WaitingRuleGroup;
+import io.polylock.tck.internal.probe.SignalCounter;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.TimeoutScale;
 import io.polylock.tck.internal.time.WorkerThread;
@@ -151,25 +153,23 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
     }
 
     @Test
-    @ManagerRule
+    @BackendRule
     @DisplayName("ARQ-3 MUST signal a release as the operation does")
     void arq3_signalsARelease() {
         LockBackend other = environment().backend();
         AsyncRequests async = async(other);
-        Queue queue = queueWithSignals();
-        LockRequest holder = acquire(other, queue.name, TestTime.LONG_TTL);
-        AtomicBoolean signalled = new AtomicBoolean();
-        queue.backend.onSignal = signal -> {
-            signalled.set(true);
-            signal.run();
-        };
-        CompletableFuture<Lease> waiting = queue.joinAsync(LONG_WAIT);
-        queue.awaitSubscription();
+        LockBackend subscriber = environment().backend();
+        ReleaseSignals signals = environment().feature(subscriber, ReleaseSignals.class);
+        LockRequest holder = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
+        SignalCounter counter = new SignalCounter();
+        // not a waiting call, which may get the lock and end its subscription before the signal
+        ReleaseSignals.Subscription subscription = signals.watch(holder.name(), counter, TestTime.TIMEOUT);
 
-        assertHeld(answer(async.release(holder)));
-
-        time().eventually("the release is signalled", TestTime.TIMEOUT, signalled::get);
-        threads().join(waiting, TestTime.TIMEOUT).close();
+        try (subscription) {
+            assertHeld(answer(async.release(holder)));
+            time().eventually("the release is signalled", TestTime.TIMEOUT, () -> counter.signals.get() > 0);
+        }
+        assertTrue(environment().isFree(subscriber, holder.name().value()), "the lock is still taken after the signal");
     }
 
     @Test
