@@ -11,6 +11,7 @@ import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.tck.internal.time.TestTime;
 import java.time.Duration;
@@ -65,6 +66,22 @@ class FalseAlarmsTest {
 
         assertThat(run.verdict()).as(run.toString()).isEqualTo(MutantRun.Verdict.SURVIVED);
         assertThat(run.repetitions()).hasSize(1);
+    }
+
+    /** On MongoDB a release waits for seconds behind those of a busy lock. */
+    @ParameterizedTest
+    @ValueSource(strings = {"CAP-1", "CAP-2", "LOS-1", "LOS-3"})
+    void aReleaseOutlastsTheLease(String rule) {
+        AtomicBoolean once = new AtomicBoolean();
+        assertPasses(rule, Stall.NONE, (correct, store) -> new DelegatingBackend(correct) {
+            @Override
+            public Ownership release(LockRequest request) {
+                if (request.ttl().compareTo(request.answerWithin()) < 0 && !once.getAndSet(true)) {
+                    store.pass(request.ttl().plusMillis(100));
+                }
+                return super.release(request);
+            }
+        });
     }
 
     /** The simulated client has the feature, so {@link MemoryTckTest} runs these rules only on the other path of the manager. */
