@@ -171,6 +171,25 @@ class FalseAlarmsTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ACQ-11", "WAI-8", "WAI-12"})
+    void theStoreSignalsWhileTheLockIsHeld(String rule) {
+        assertPasses(rule, Stall.NONE, (correct, store) -> WaitMutants.signallingContention(correct, 10));
+    }
+
+    /** A quorum does that if a subscription reaches a node before the holder's request. */
+    @ParameterizedTest
+    @ValueSource(strings = {"SIG-1", "SIG-3", "SIG-5"})
+    void theStoreSignalsANewSubscriptionToAHeldLock(String rule) {
+        assertPasses(
+                rule,
+                Stall.NONE,
+                (correct, store) -> FaultMutants.withSignalListener(correct, listener -> {
+                    listener.released();
+                    return listener;
+                }));
+    }
+
     /** The simulated client subscribes again at once, so it misses no signal. */
     @Test
     void theClientResumesItsSignalsWithoutAGap() {

@@ -247,6 +247,8 @@ final class FeatureMutants {
                                 }
                             };
                         }),
+                signallingOnlyAtTheStart("S09", "SIG-1"),
+                signallingOnlyAtTheStart("S10", "SIG-5"),
                 withSignals(
                         "S01",
                         "subscribes after it has confirmed the subscription",
@@ -646,5 +648,16 @@ final class FeatureMutants {
 
         @Override
         public void gap() {}
+    }
+
+    private static Mutant signallingOnlyAtTheStart(String id, String rule) {
+        return withSignals(
+                id,
+                "signals a new subscription, but no release",
+                rule,
+                (correct, store) -> releaseSignals((name, listener, bound) -> {
+                    listener.released();
+                    return () -> {};
+                }));
     }
 }

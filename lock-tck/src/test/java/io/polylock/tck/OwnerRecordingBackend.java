@@ -31,11 +31,13 @@ class OwnerRecordingBackend extends DelegatingBackend {
         return answer;
     }
 
+    /** Keeps the record of a successor that acquires the lock before this method returns. */
     @Override
     public Ownership release(LockRequest request) {
+        Optional<LastOwner> holder = lastOwner(request.name());
         Ownership found = super.release(request);
         if (found == Ownership.HELD) {
-            store.shared.remove(request.name().value());
+            holder.ifPresent(last -> store.shared.remove(request.name().value(), last));
         }
         return found;
     }

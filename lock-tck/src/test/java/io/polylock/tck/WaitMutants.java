@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -164,6 +165,16 @@ final class WaitMutants {
                                 return answer;
                             }
                         }),
+                withSettings(
+                        "W8a",
+                        "polls although it has a subscription",
+                        "WAI-8",
+                        () -> WrongSettings.safetyPolls(Duration.ofMillis(150))),
+                Mutant.ofBackend(
+                        "W8b",
+                        "signals after each contended request, so that the manager asks without a pause",
+                        "WAI-8",
+                        (correct, store) -> signallingContention(correct, 100)),
                 betweenEngineAndBackend(
                         "M62",
                         "answers a wait of zero from the knowledge of the queue",
@@ -308,6 +319,28 @@ final class WaitMutants {
                         "does not undo a hand-over with an unknown outcome",
                         "HND-7",
                         MissingRelease.UNANSWERED));
+    }
+
+    /** Signals after contended requests, as a quorum does while the holder lacks a node that the requests take and give back. */
+    static LockBackend signallingContention(LockBackend correct, int mostSignals) {
+        List<ReleaseSignals.SignalListener> listeners = new CopyOnWriteArrayList<>();
+        AtomicInteger signals = new AtomicInteger();
+        LockBackend subscribing = FaultMutants.withSignalListener(correct, listener -> {
+            listeners.add(listener);
+            return listener;
+        });
+        return new DelegatingBackend(subscribing) {
+            @Override
+            public Acquisition tryAcquire(LockRequest request) {
+                Acquisition answer = super.tryAcquire(request);
+                if (answer instanceof Acquisition.Contended
+                        && !listeners.isEmpty()
+                        && signals.incrementAndGet() <= mostSignals) {
+                    listeners.forEach(ReleaseSignals.SignalListener::released);
+                }
+                return answer;
+            }
+        };
     }
 
     private static Mutant withSettings(String id, String defect, String rule, Supplier<EngineSettings> settings) {

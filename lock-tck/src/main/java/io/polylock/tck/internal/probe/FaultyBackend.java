@@ -97,6 +97,9 @@ public final class FaultyBackend implements LockBackend {
     /** The number of requests for renewals. Unlike {@link #renews}, it counts a batch once. */
     public final AtomicInteger renewalRequests = new AtomicInteger();
 
+    /** The number of release signals from the store. It may signal a held lock too, and each signal allows one more request. */
+    public final AtomicInteger signals = new AtomicInteger();
+
     /** Whether an inspection has used up its timeout. */
     public volatile boolean inspectionTimedOut;
 
@@ -380,6 +383,7 @@ public final class FaultyBackend implements LockBackend {
         return new ReleaseSignals.SignalListener() {
             @Override
             public void released() {
+                signals.incrementAndGet();
                 onSignal.accept(listener::released);
             }
 

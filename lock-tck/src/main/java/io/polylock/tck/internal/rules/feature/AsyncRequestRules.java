@@ -166,8 +166,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
         ReleaseSignals.Subscription subscription = signals.watch(holder.name(), counter, TestTime.TIMEOUT);
 
         try (subscription) {
-            assertHeld(answer(async.release(holder)));
-            time().eventually("the release is signalled", TestTime.TIMEOUT, () -> counter.signals.get() > 0);
+            assertSignalsRelease(subscriber, counter, holder, request -> answer(async.release(request)));
         }
         assertTrue(environment().isFree(subscriber, holder.name().value()), "the lock is still taken after the signal");
     }

@@ -506,6 +506,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
                         .feature(backend, ReleaseSignals.class)
                         .watch(writer.name(), counter, TestTime.TIMEOUT));
                 assertContended(backend.tryAcquire(request(name)));
+                counter.signals.set(0); // false signals must not count
             }
             assertHeld(client.backend.release(writer));
             LockRequest member = client.read(name);

@@ -35,11 +35,10 @@ public abstract class SignalRules extends RuleGroup {
         SignalCounter counter = new SignalCounter();
         LockBackend other = environment().backend();
         LockRequest owner = acquire(environment().backend(), environment().newLockName(), TestTime.LONG_TTL);
-        try (Subscription subscription = signals.watch(owner.name(), counter, TestTime.TIMEOUT)) {
-            assertTrue(subscription != null && counter.signals.get() == 0, "a signal without a release");
+        Subscription subscription = signals.watch(owner.name(), counter, TestTime.TIMEOUT);
+        try (subscription) {
             long confirmed = time().nanos();
-            assertHeld(other.release(owner));
-            time().eventually("the release is signalled", TestTime.TIMEOUT, () -> counter.signals.get() > 0);
+            assertSignalsRelease(backend, counter, owner, other::release);
             time().requireWithin(confirmed, time().ttl());
         }
 
@@ -111,11 +110,7 @@ public abstract class SignalRules extends RuleGroup {
                 before = round == 0 ? ended.signals.get() : before;
             }
             assertEquals(before, ended.signals.get(), "signals after the subscription ended");
-            assertHeld(environment().backend().release(another));
-            time().eventually(
-                            "the subscription for another lock receives a signal",
-                            TestTime.TIMEOUT,
-                            () -> forOtherLock.signals.get() > 0);
+            assertSignalsRelease(backend, forOtherLock, another, other::release);
         }
         first.close();
     }
@@ -149,7 +144,8 @@ public abstract class SignalRules extends RuleGroup {
             "SIG-5 MUST signal the release of a lock whatever its name is: 255 code points, upper-case letters, characters beyond ASCII")
     void sig5_signalsUnderEveryName() {
         LockBackend releaser = environment().backend();
-        ReleaseSignals signals = environment().feature(environment().backend(), ReleaseSignals.class);
+        LockBackend subscriber = environment().backend();
+        ReleaseSignals signals = environment().feature(subscriber, ReleaseSignals.class);
         String unique = environment().newLockName();
         String longest = unique + "x".repeat(254 - unique.length());
         Map<LockRequest, SignalCounter> counters = new LinkedHashMap<>();
@@ -165,13 +161,7 @@ public abstract class SignalRules extends RuleGroup {
         List<Subscription> open = new ArrayList<>();
         try {
             counters.forEach((owner, counter) -> open.add(signals.watch(owner.name(), counter, TestTime.TIMEOUT)));
-            counters.forEach((owner, counter) -> {
-                assertHeld(releaser.release(owner));
-                time().eventually(
-                                "a release of lock '" + owner.name() + "' is signalled",
-                                TestTime.TIMEOUT,
-                                () -> counter.signals.get() > 0);
-            });
+            counters.forEach((owner, counter) -> assertSignalsRelease(subscriber, counter, owner, releaser::release));
         } finally {
             open.forEach(Subscription::close);
         }

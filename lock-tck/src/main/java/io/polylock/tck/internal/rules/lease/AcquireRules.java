@@ -324,7 +324,8 @@ public abstract class AcquireRules extends RuleGroup {
 
     @Test
     @ManagerRule
-    @DisplayName("ACQ-11 MUST NOT send more requests during a wait than a poll whose pauses double")
+    @DisplayName(
+            "ACQ-11 MUST NOT send more requests during a wait than a poll whose pauses double, apart from one for each release signal")
     void acq11_waitingSendsFewRequests() throws Exception {
         String name = environment().newLockName();
         acquire(environment().backend(), name, TestTime.LONG_TTL);
@@ -335,7 +336,8 @@ public abstract class AcquireRules extends RuleGroup {
         WorkerThread<Lease> waiter = threads().start(() -> wanted.acquire(Duration.ofMillis(800)));
         threads().failure(waiter, TestTime.TIMEOUT);
 
-        assertTrue(backend.acquires.get() <= 10, backend.acquires.get() + " requests in 0.8 s");
+        int polls = backend.acquires.get() - backend.signals.get();
+        assertTrue(polls <= 10, polls + " requests in 0.8 s, beyond one for each signal");
         assertThrows(LockTimeoutException.class, () -> wanted.acquire(Duration.ZERO));
     }
 

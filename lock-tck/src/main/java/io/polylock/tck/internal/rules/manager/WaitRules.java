@@ -231,10 +231,12 @@ public abstract class WaitRules extends WaitingRuleGroup {
         }
         waitForPolls(queue.backend);
         int requests = queue.backend.acquireRequests();
-        // requests with pauses that double up to 1 s, until the manager has a subscription
+        // Pauses double up to 1 s until the manager has a subscription. This is also the only limit on a flood of
+        // signals.
         assertTrue(requests <= 16, requests + " requests while the lock was held");
         int withSubscription = hasSignals ? requests - queue.backend.acquiresBeforeSubscription : 0;
-        assertTrue(withSubscription <= 5, withSubscription + " requests although the manager had a subscription");
+        int polls = withSubscription - queue.backend.signals.get();
+        assertTrue(polls <= 5, polls + " requests beyond one for each signal, despite a subscription");
 
         holder.release();
         waiters.forEach(waiter -> threads().join(waiter, TestTime.TIMEOUT));
@@ -377,7 +379,8 @@ public abstract class WaitRules extends WaitingRuleGroup {
         int requests = queue.backend.acquireRequests();
         time().assertInTime(signals > 0, "a wait ended before it had a subscription");
         int withSubscription = requests - queue.backend.acquiresBeforeSubscription;
-        assertTrue(withSubscription <= signals + 3, withSubscription + " requests for " + signals + " false signals");
+        int allSignals = signals + queue.backend.signals.get();
+        assertTrue(withSubscription <= allSignals + 3, withSubscription + " requests for " + allSignals + " signals");
 
         queue.backend.sendFalseSignals();
         time().elapse(Duration.ofMillis(100));
