@@ -12,6 +12,7 @@ import io.polylock.tck.FaultInjector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
@@ -269,6 +270,12 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
         }
 
         @Override
+        public HeldMessage holdMessage(int number) {
+            return new QuorumMessage(
+                    ways.stream().map(way -> way.holdMessage(number)).toList());
+        }
+
+        @Override
         public void holdNextReply() {
             all(Way::holdNextReply);
         }
@@ -295,6 +302,25 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
 
         private void all(Consumer<Way> fault) {
             ways.forEach(fault);
+        }
+    }
+
+    /** The messages with the same number to all nodes. */
+    private record QuorumMessage(List<HeldMessage> messages) implements HeldMessage {
+
+        @Override
+        public boolean isSent() {
+            return messages.stream().filter(HeldMessage::isSent).count() > messages.size() / 2;
+        }
+
+        @Override
+        public Optional<String> command() {
+            return messages.get(0).command();
+        }
+
+        @Override
+        public void disconnectClient() {
+            messages.forEach(HeldMessage::disconnectClient);
         }
     }
 

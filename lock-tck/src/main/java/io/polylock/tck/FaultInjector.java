@@ -6,6 +6,7 @@ import io.polylock.spi.LockName;
 import io.polylock.tck.internal.harness.HarnessCapability;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -164,6 +165,17 @@ public interface FaultInjector {
         void holdNextRequest();
 
         /**
+         * As {@link #holdNextRequest}, for one message of an operation that may need several round trips. {@link #letGo} delivers the
+         * message, and {@link #cut} and {@link #close} drop it.
+         *
+         * @param number 1 for the next request, 2 for the message after it, and so on. A later message counts if it concerns a lock, or
+         *     if it follows on the connection of one that has counted, as a commit does
+         */
+        default HeldMessage holdMessage(int number) {
+            throw HarnessCapability.MESSAGES.notOffered();
+        }
+
+        /**
          * Lets the store process the next request, and keeps the answer, and everything that follows on its connection, from the
          * client. Other connections work.
          */
@@ -181,6 +193,19 @@ public interface FaultInjector {
         /** Ends all connections and threads of this path. */
         @Override
         void close();
+    }
+
+    /** A message that a {@link Way} keeps from the store as soon as the client sends it. */
+    interface HeldMessage {
+
+        /** Returns true if the client has sent the message. */
+        boolean isSent();
+
+        /** Returns the first word of the message for the report, such as {@code DEL}. Empty if it is unknown. */
+        Optional<String> command();
+
+        /** Breaks the client's side of the connection. The message stays held, and the store does not notice the break yet. */
+        void disconnectClient();
     }
 
     /** The connections of one client, all of which are in use. A pool of two connections is enough. */

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import io.polylock.internal.support.DurationText;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.ProxyConnection.Fault;
+import io.polylock.tck.RequestReader.Kind;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -52,6 +55,7 @@ public final class FaultProxy implements AutoCloseable {
     private final Queue<Fault> pendingFaults = new ConcurrentLinkedQueue<>();
     private final Set<ProxyConnection> connections = ConcurrentHashMap.newKeySet();
     private final AtomicInteger lockRequests = new AtomicInteger();
+    private volatile Optional<MessageHold> messageHold = Optional.empty();
 
     private FaultProxy(ServerSocket serverSocket, Supplier<SocketAddress> store, Supplier<RequestReader> readers) {
         this.serverSocket = serverSocket;
@@ -144,6 +148,13 @@ public final class FaultProxy implements AutoCloseable {
         pendingFaults.add(Fault.HOLD_REQUEST);
     }
 
+    /** See {@link FaultInjector.Way#holdMessage}. */
+    FaultInjector.HeldMessage holdMessage(int number) {
+        MessageHold hold = new MessageHold(number);
+        messageHold = Optional.of(hold);
+        return hold;
+    }
+
     /** Lets the store process the next request, and holds the answer and everything that follows on its connection. */
     public void holdNextReply() {
         pendingFaults.add(Fault.HOLD_REPLY);
@@ -151,6 +162,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** Forwards everything that is held before it returns, and cancels holds that no request has met yet. */
     public void letGo() {
+        messageHold = Optional.empty();
         pendingFaults.removeAll(List.of(Fault.HOLD_REQUEST, Fault.HOLD_REPLY));
         connections.forEach(each -> quietly(each::deliverHeld));
     }
@@ -175,7 +187,7 @@ public final class FaultProxy implements AutoCloseable {
         }
         try {
             if (!threads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("the proxy has not ended within " + CLOSE_TIMEOUT);
+                throw new IllegalStateException("the proxy has not ended within " + DurationText.exact(CLOSE_TIMEOUT));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the threads end anyway
@@ -204,7 +216,7 @@ public final class FaultProxy implements AutoCloseable {
             return;
         }
         connections.add(connection);
-        start(() -> serve(connection, () -> connection.forwardRequests(readers.get(), this::nextFault)));
+        start(() -> serve(connection, () -> connection.forwardRequests(readers.get(), this::faultOf)));
         start(() -> serve(connection, connection::forwardReplies));
     }
 
@@ -218,13 +230,19 @@ public final class FaultProxy implements AutoCloseable {
         }
     }
 
-    /** Counts a request that concerns a lock, and returns the fault that applies to it. */
-    private Optional<Fault> nextFault() {
+    /** Returns the fault that applies to a message, and counts the message if it concerns a lock. */
+    private Optional<Fault> faultOf(ProxyConnection connection, Kind kind, ByteArrayOutputStream message) {
+        if (messageHold.filter(hold -> hold.selects(connection, kind, message)).isPresent()) {
+            return Optional.of(Fault.HOLD_REQUEST);
+        }
+        if (kind != Kind.WORK) {
+            return Optional.empty();
+        }
         lockRequests.incrementAndGet();
         return Optional.ofNullable(pendingFaults.poll());
     }
 
-    private interface IoTask {
+    interface IoTask {
         void run() throws IOException;
     }
 
@@ -238,7 +256,7 @@ public final class FaultProxy implements AutoCloseable {
         return thread;
     }
 
-    private static void quietly(IoTask task) {
+    static void quietly(IoTask task) {
         try {
             task.run();
         } catch (IOException ended) {

@@ -10,6 +10,7 @@ import io.polylock.tck.internal.fixture.TckEnvironment;
 import io.polylock.tck.internal.harness.Harness;
 import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
 import io.polylock.tck.internal.rules.failure.ErrorRules;
+import io.polylock.tck.internal.rules.failure.MessageRules;
 import io.polylock.tck.internal.rules.failure.StoreFaultRules;
 import io.polylock.tck.internal.rules.failure.UnknownOutcomeRules;
 import io.polylock.tck.internal.rules.feature.AsyncQuorumMemberRules;
@@ -314,6 +315,15 @@ public abstract class LockBackendTck {
     @Nested
     @DisplayName("Connection faults")
     class ConnectionFaults extends ConnectionFaultRules {
+        @Override
+        public TckEnvironment environment() {
+            return currentEnvironment();
+        }
+    }
+
+    @Nested
+    @DisplayName("Requests in several messages")
+    class SeveralMessages extends MessageRules {
         @Override
         public TckEnvironment environment() {
             return currentEnvironment();

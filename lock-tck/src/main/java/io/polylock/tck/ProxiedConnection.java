@@ -27,6 +27,11 @@ record ProxiedConnection(FaultProxy proxy, LockBackend backend) implements Fault
     }
 
     @Override
+    public FaultInjector.HeldMessage holdMessage(int number) {
+        return proxy.holdMessage(number);
+    }
+
+    @Override
     public void holdNextReply() {
         proxy.holdNextReply();
     }

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * One connection through a {@link FaultProxy}: a socket to the client and one to the server. One thread forwards the requests and
@@ -26,6 +25,11 @@ final class ProxyConnection {
         LOSE_REPLY,
         HOLD_REQUEST,
         HOLD_REPLY
+    }
+
+    /** Selects the fault of each message. */
+    interface Faults {
+        Optional<Fault> of(ProxyConnection connection, Kind kind, ByteArrayOutputStream message);
     }
 
     private enum Replies {
@@ -67,7 +71,7 @@ final class ProxyConnection {
      * Forwards requests until the client closes the connection. Closes only the output to the server then, so that the server still
      * receives all requests.
      */
-    void forwardRequests(RequestReader reader, Supplier<Optional<Fault>> faults) throws IOException {
+    void forwardRequests(RequestReader reader, Faults faults) throws IOException {
         try {
             InputStream in = new BufferedInputStream(client.getInputStream());
             ByteArrayOutputStream request = new ByteArrayOutputStream();
@@ -132,6 +136,14 @@ final class ProxyConnection {
         }
     }
 
+    /** Resets the connection on the client's side. Held requests can still be delivered. */
+    synchronized void resetClient() throws IOException {
+        clientEnded = true;
+        try (client) {
+            client.setSoLinger(true, 0);
+        }
+    }
+
     private void close() throws IOException {
         try (client) {
             server.close();
@@ -142,9 +154,8 @@ final class ProxyConnection {
      * Forwards a request, or applies the next fault to it. Takes the fault under the monitor, because a call of {@link #deliverHeld}
      * between taking and applying it would miss the request, which would then be held for ever.
      */
-    private synchronized void forward(Kind kind, ByteArrayOutputStream request, Supplier<Optional<Fault>> faults)
-            throws IOException {
-        Optional<Fault> fault = kind == Kind.WORK ? faults.get() : Optional.empty();
+    private synchronized void forward(Kind kind, ByteArrayOutputStream request, Faults faults) throws IOException {
+        Optional<Fault> fault = faults.of(this, kind, request);
         if (fault.isPresent()) {
             switch (fault.get()) {
                 case HOLD_REQUEST -> holdingRequests = true;

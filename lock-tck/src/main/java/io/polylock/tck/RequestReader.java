@@ -11,10 +11,7 @@ public interface RequestReader {
 
     /** The kinds of results. */
     enum Kind {
-        /**
-         * A request that concerns a lock. If an operation reads before it writes, only the write has this kind, because the rules
-         * expect an unknown outcome when the proxy breaks such a request.
-         */
+        /** A request that concerns a lock. If an operation reads before it writes, the read may have either kind. */
         WORK,
         /** A request that opens the connection, keeps it alive, subscribes to release signals, or reads before a write. */
         UPKEEP,

@@ -54,6 +54,7 @@ class MutantsTest {
                         ReadModeMutants.all(),
                         CapacityMutants.all(),
                         LeaderMutants.all(),
+                        MessageMutants.all(),
                         FaultMutants.all())
                 .flatMap(List::stream);
     }

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +42,8 @@ final class SimulatedConnection {
     // guarded by this
     private final List<Runnable> heldDeliveries = new ArrayList<>();
     private Fault next = Fault.NONE;
+    private Optional<SimulatedHold> messageHold = Optional.empty();
+    private boolean closed;
     private boolean exhausted;
     private boolean idleBroken;
     private long cutNanos;
@@ -140,7 +143,7 @@ final class SimulatedConnection {
             boolean isChecked = checksIdleConnections && store.clock.nanoTime() - cutNanos > CHECK_AFTER.toNanos();
             boolean broken = idleBroken && !isChecked;
             idleBroken = false;
-            if (broken || !store.isUp()) {
+            if (broken || closed || !store.isUp()) {
                 throw new LockBackendException(Outcome.NOT_APPLIED, "no connection to the store");
             }
             idle = Math.max(0, idle - 1);
@@ -148,7 +151,7 @@ final class SimulatedConnection {
     }
 
     private void send(SimulatedRequest<?> request) {
-        switch (takeFault()) {
+        switch (takeFault(request)) {
             case NONE -> {
                 request.deliverAnswer();
                 store.receive(request);
@@ -174,7 +177,10 @@ final class SimulatedConnection {
         heldDeliveries.add(rest);
     }
 
-    private synchronized Fault takeFault() {
+    private synchronized Fault takeFault(SimulatedRequest<?> request) {
+        if (messageHold.filter(hold -> hold.selects(request)).isPresent()) {
+            return Fault.HOLD_REQUEST;
+        }
         Fault fault = next;
         next = Fault.NONE;
         return fault;
@@ -182,6 +188,21 @@ final class SimulatedConnection {
 
     private synchronized void setFault(Fault fault) {
         next = fault;
+    }
+
+    private synchronized FaultInjector.HeldMessage holdMessage(int number) {
+        messageHold = Optional.of(new SimulatedHold(number));
+        return messageHold.get();
+    }
+
+    private synchronized void dropHeldMessage() {
+        if (messageHold.isPresent()) {
+            heldDeliveries.clear();
+        }
+    }
+
+    private synchronized void refuseConnections() {
+        closed = true;
     }
 
     private synchronized void giveBack() {
@@ -240,8 +261,43 @@ final class SimulatedConnection {
             rest = List.copyOf(heldDeliveries);
             heldDeliveries.clear();
             next = Fault.NONE;
+            messageHold = Optional.empty();
         }
         rest.forEach(Runnable::run);
+    }
+
+    /** Treats each request of the client as one message. */
+    private static final class SimulatedHold implements FaultInjector.HeldMessage {
+
+        private final AtomicInteger left;
+        private volatile Optional<SimulatedRequest<?>> held = Optional.empty();
+
+        SimulatedHold(int number) {
+            this.left = new AtomicInteger(number);
+        }
+
+        boolean selects(SimulatedRequest<?> request) {
+            if (left.decrementAndGet() != 0) {
+                return false;
+            }
+            held = Optional.of(request);
+            return true;
+        }
+
+        @Override
+        public boolean isSent() {
+            return held.isPresent();
+        }
+
+        @Override
+        public Optional<String> command() {
+            return Optional.empty();
+        }
+
+        @Override
+        public void disconnectClient() {
+            held.ifPresent(SimulatedRequest::breakConnection);
+        }
     }
 
     /** A subscription of the client, which continues on a new connection. */
@@ -285,6 +341,7 @@ final class SimulatedConnection {
 
             @Override
             public void cut() {
+                dropHeldMessage();
                 SimulatedConnection.this.cut();
                 store.reconnectIfOpen(SimulatedConnection.this);
             }
@@ -305,6 +362,11 @@ final class SimulatedConnection {
             }
 
             @Override
+            public FaultInjector.HeldMessage holdMessage(int number) {
+                return SimulatedConnection.this.holdMessage(number);
+            }
+
+            @Override
             public void holdNextReply() {
                 setFault(Fault.HOLD_REPLY);
             }
@@ -321,6 +383,8 @@ final class SimulatedConnection {
 
             @Override
             public void close() {
+                refuseConnections();
+                dropHeldMessage();
                 letGo();
             }
         };

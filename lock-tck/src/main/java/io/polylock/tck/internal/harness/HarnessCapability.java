@@ -26,6 +26,7 @@ public enum HarnessCapability {
     CONNECTION("a connection that can be broken"),
     READABLE_CONNECTION(
             "a connection on which a proxy can read the names of locks (no TLS, no compression, no hashed names)"),
+    MESSAGES("a connection that can delay each message of a request"),
     POOL("a pool without a free connection"),
     WALL_CLOCK("a backend whose wall clock jumps");
 

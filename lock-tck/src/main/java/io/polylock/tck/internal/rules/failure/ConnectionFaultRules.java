@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.internal.rules.failure;
 
+import static io.polylock.tck.internal.rules.failure.DelayedRequest.DELIVERY_TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -48,7 +49,6 @@ import org.junit.jupiter.api.function.Executable;
 public abstract class ConnectionFaultRules extends WaitingRuleGroup {
 
     private static final Duration REQUEST_TIMEOUT = TimeoutScale.stretch(Duration.ofMillis(500));
-    private static final Duration DELIVERY_TIME = Duration.ofMillis(100);
 
     /** The two faults by which the answer is lost after the store has processed the request. */
     private static final List<Consumer<Way>> LOST_REPLIES = List.of(Way::cutNextReply, Way::loseNextReply);
@@ -57,10 +57,24 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         return environment().manager(backend, options -> options.withAnswerWithin(REQUEST_TIMEOUT));
     }
 
-    private static void assertUnknown(Executable request) {
-        assertEquals(
-                Outcome.UNKNOWN,
-                assertThrows(LockBackendException.class, request).outcome());
+    /** Returns the outcome. NOT_APPLIED is right if the message without an answer was a read; WAY-17 checks that for each message. */
+    private static Outcome assertUnanswered(Executable request) {
+        Outcome outcome = assertThrows(
+                        LockBackendException.class,
+                        request,
+                        "a request got no answer, so the backend must throw, and neither guess an answer nor retry")
+                .outcome();
+        assertNotEquals(Outcome.REFUSED, outcome, "a request got no answer, so trying again can help");
+        return outcome;
+    }
+
+    private void assertBecomesFree(LockBackend other, String name, Outcome outcome) {
+        time().eventually(
+                        outcome == Outcome.UNKNOWN
+                                ? "the lock of a request without an answer is released"
+                                : "the outcome was NOT_APPLIED and not UNKNOWN, so the lock must be free",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     @Test
@@ -77,10 +91,9 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
                     environment().lockWithoutRenewal(manager(connection.backend()), name, TestTime.LONG_TTL);
             lostReply.accept(connection);
 
-            assertUnknown(lock::tryAcquire);
+            Outcome outcome = assertUnanswered(lock::tryAcquire);
 
-            time().eventually("the lock without a holder is released", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, name));
+            assertBecomesFree(other, name, outcome);
             acquireWithin(REQUEST_TIMEOUT, lock).close();
         }
     }
@@ -125,7 +138,10 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
                     environment().lockWithoutRenewal(manager(connection.backend()), name, TestTime.LONG_TTL));
             lostReply.accept(connection);
 
-            assertEquals(ReleaseOutcome.UNKNOWN, lease.release());
+            assertEquals(
+                    ReleaseOutcome.UNKNOWN,
+                    lease.release(),
+                    "a release got no answer, so the backend must throw, and neither guess an answer nor retry");
 
             time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
                     .isFree(other, name));
@@ -144,14 +160,16 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         String name = environment().newLockName();
         DistributedLock lock = environment().lockWithoutRenewal(manager(backend), name, TestTime.LONG_TTL);
         connection.holdNextRequest();
-        assertUnknown(lock::tryAcquire);
-        time().eventually("the first undo was answered", TestTime.TIMEOUT, () -> backend.answeredReleases.get() >= 1);
+        Outcome outcome = assertUnanswered(lock::tryAcquire);
+        if (outcome == Outcome.UNKNOWN) {
+            time().eventually(
+                            "the first undo was answered", TestTime.TIMEOUT, () -> backend.answeredReleases.get() >= 1);
+        }
 
         connection.letGo();
 
         time().elapse(DELIVERY_TIME);
-        time().eventually("the lock of the late request is released", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        assertBecomesFree(other, name, outcome);
     }
 
     @Test
@@ -163,7 +181,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         Way connection = environment().faultyConnection();
         LockRequest late = acquire(connection.backend(), environment().newLockName(), TestTime.LONG_TTL);
         connection.holdNextRequest();
-        assertUnknown(() -> connection.backend().release(late.withAnswerWithin(REQUEST_TIMEOUT)));
+        assertUnanswered(() -> connection.backend().release(late.withAnswerWithin(REQUEST_TIMEOUT)));
         assertHeld(other.release(late));
         LockRequest successor = acquire(other, late.name().value(), TestTime.LONG_TTL);
 
@@ -198,7 +216,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
     private String holdRenewalOfFreeLock(Way connection, LockBackend other) {
         LockRequest late = acquire(connection.backend(), environment().newLockName(), TestTime.LONG_TTL);
         connection.holdNextRequest();
-        assertUnknown(() -> connection.backend().renew(late.withAnswerWithin(REQUEST_TIMEOUT)));
+        assertUnanswered(() -> connection.backend().renew(late.withAnswerWithin(REQUEST_TIMEOUT)));
         assertHeld(other.release(late));
         return late.name().value();
     }

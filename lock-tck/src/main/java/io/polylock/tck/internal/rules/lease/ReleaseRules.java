@@ -31,6 +31,7 @@ import io.polylock.tck.internal.time.TooLateException;
 import io.polylock.tck.internal.time.WorkerThread;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -225,13 +226,16 @@ public abstract class ReleaseRules extends RuleGroup {
         LockBackend backend = environment().backend();
         LockBackend other = environment().backend();
 
-        new ExpiryRace(this, backend, other)
-                .run(late -> ownershipIfAnswered(() -> backend.release(late)), successor -> {
-                    assertFalse(
-                            environment().isFree(other, successor.name().value()),
-                            "a late release freed the lock of its successor");
-                    assertHeld(other.release(successor));
-                });
+        Consumer<LockRequest> release = late -> ownershipIfAnswered(() -> backend.release(late));
+        Consumer<LockRequest> check = successor -> {
+            assertFalse(
+                    environment().isFree(other, successor.name().value()),
+                    "a late release freed the lock of its successor: the write itself must compare the owner token");
+            assertHeld(other.release(successor));
+        };
+
+        new DuplicateRace(this, backend, other).run(release, check);
+        new ExpiryRace(this, backend, other).run(release, check);
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,8 @@ public abstract class RenewRules extends RuleGroup {
 
     /** The largest number of leases that a manager renews by one request. */
     private static final int LARGEST_BATCH = 256;
+
+    private static final int MOST_RENEWALS_IN_A_RACE = 10;
 
     private static final RenewResult HELD = new RenewResult.Answered(Ownership.HELD);
     private static final RenewResult ABSENT = new RenewResult.Answered(Ownership.ABSENT);
@@ -276,25 +279,39 @@ public abstract class RenewRules extends RuleGroup {
         LockBackend backend = environment().backend();
         LockBackend other = environment().backend();
 
-        new ExpiryRace(this, backend, other).run(late -> renewAndRelease(backend, late), successor -> {
+        Consumer<LockRequest> check = successor -> {
             assertContended(other.tryAcquire(
                             environment().request(successor.name().value(), SHORT)))
                     .freeIn()
                     .ifPresent(left -> assertTrue(
                             left.compareTo(successor.ttl().plusSeconds(1)) <= 0,
-                            "after a late renewal, the lock of a successor with the TTL " + successor.ttl()
-                                    + " has a remaining TTL of " + left));
+                            "a late renewal extended the lock of its successor from " + successor.ttl() + " to " + left
+                                    + ": the write itself must compare the owner token"));
             assertHeld(other.release(successor));
-        });
+        };
+
+        // The copies only renew, so that a wrong release does not fail this rule.
+        new DuplicateRace(this, backend, other).run(late -> renewWhileHeld(backend, late), check);
+        new ExpiryRace(this, backend, other).run(late -> renewAndRelease(backend, late), check);
+    }
+
+    private static Optional<Ownership> renewForLonger(LockBackend backend, LockRequest late) {
+        // A quorum with split answers waits for a hanging node, and must stop that before the successor gives up.
+        LockRequest renewal =
+                late.withTtl(TestTime.LONG_TTL.multipliedBy(2)).withAnswerWithin(TestTime.TIMEOUT.dividedBy(5));
+        return ownershipIfAnswered(() -> backend.renew(renewal));
+    }
+
+    private static void renewWhileHeld(LockBackend backend, LockRequest late) {
+        int left = MOST_RENEWALS_IN_A_RACE;
+        while (left > 0 && renewForLonger(backend, late).equals(Optional.of(Ownership.HELD))) {
+            left--;
+        }
     }
 
     /** Releases the lock if the renewal may have been in time, so that the successor gets it. */
     private static void renewAndRelease(LockBackend backend, LockRequest late) {
-        // A quorum with split answers waits for a hanging node, and must stop that before the successor gives up.
-        LockRequest renewal =
-                late.withTtl(TestTime.LONG_TTL.multipliedBy(2)).withAnswerWithin(TestTime.TIMEOUT.dividedBy(5));
-        Optional<Ownership> renewed = ownershipIfAnswered(() -> backend.renew(renewal));
-        if (renewed.orElse(Ownership.HELD) == Ownership.HELD) {
+        if (renewForLonger(backend, late).orElse(Ownership.HELD) == Ownership.HELD) {
             Object unused = ownershipIfAnswered(() -> backend.release(late));
         }
     }

@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.tck.internal.rules.failure;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
+import io.polylock.spi.Acquisition;
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.spi.Ownership;
+import io.polylock.spi.ResendingClient;
+import io.polylock.tck.FaultInjector.Way;
+import io.polylock.tck.internal.fixture.BackendRule;
+import io.polylock.tck.internal.fixture.RuleGroup;
+import io.polylock.tck.internal.fixture.UsesFaults;
+import io.polylock.tck.internal.time.TestTime;
+import io.polylock.tck.internal.time.TimeoutScale;
+import io.polylock.tck.internal.time.WorkerThread;
+import io.polylock.tck.internal.variant.FreeLock;
+import io.polylock.tck.internal.variant.OnEveryFreeLock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/**
+ * WAY: requests that need several round trips. Each rule holds back the first message of a request, then the second message of another
+ * request, and so on, until a request ends with fewer messages.
+ */
+@BackendRule
+public abstract class MessageRules extends RuleGroup {
+
+    private static final int MOST_MESSAGES = 20;
+
+    /** The time after which a successor counts as blocked by the delayed request. */
+    private static final Duration BLOCKED_AFTER = TimeoutScale.stretch(Duration.ofMillis(500));
+
+    private static final String NOT_ATOMIC =
+            ": the write itself must check the owner and the expiry, because an earlier read may be outdated";
+
+    /** Runs a trial for each number, until it returns false because the request has no such message. */
+    private static void forEachMessage(int first, IntPredicate trial) {
+        int number = first;
+        while (number <= MOST_MESSAGES && trial.test(number)) {
+            number++;
+        }
+    }
+
+    @Test
+    @UsesFaults
+    @OnEveryFreeLock
+    @DisplayName(
+            "WAY-15 MUST NOT free, take, shorten or extend the lock of a successor, whichever message of a request was delayed on its way to the store")
+    void way15_aLateMessageChangesNoLockOfASuccessor() {
+        Way connection = environment().faultyConnection();
+        LockBackend other = environment().backend();
+        FreeLock state = environment().variant().freeLock();
+        List<Successor> successors = new ArrayList<>();
+
+        for (Operation operation : state == FreeLock.NEW ? List.of(Operation.ACQUIRE) : List.of(Operation.values())) {
+            forEachMessage(1, number -> {
+                Duration ttl = state == FreeLock.EXPIRED ? time().ttl() : TestTime.LONGER_TTL;
+                String name = operation == Operation.ACQUIRE
+                        ? freeLock(other)
+                        : environment().newLockName();
+                long start = time().nanos();
+                LockRequest late =
+                        switch (operation) {
+                            case ACQUIRE -> environment().request(name, ttl);
+                            case RELEASE -> acquire(other, name, ttl).withTtl(time().ttl());
+                            case RENEWAL, REPEATED_ACQUIRE ->
+                                acquire(other, name, ttl).withTtl(TestTime.LONGER_TTL);
+                        };
+                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, operation, late, number);
+                if (delayed.isEmpty()) {
+                    time().requireWithin(start, ttl); // a request for an expired lock may end early
+                    return false;
+                }
+                if (state == FreeLock.EXPIRED) {
+                    time().elapse(ttl.plus(AFTER_EXPIRY));
+                }
+                overtake(delayed.get(), late, other).ifPresent(successors::add);
+                if (delayed.get().result() instanceof LockBackendException) {
+                    environment().awaitAnswer(connection.backend());
+                }
+                return true;
+            });
+        }
+
+        time().elapse(time().ttl().plus(AFTER_EXPIRY)); // ends a lock that a late message has shortened
+        for (Successor successor : successors) {
+            assertKeepsItsTtl(successor, other);
+        }
+    }
+
+    /**
+     * The next holder of a lock.
+     *
+     * @param sentNanos the start of its TTL at the earliest
+     * @param afterHolder false if the store has answered that the owner of the delayed request did not hold the lock
+     */
+    private record Successor(DelayedRequest overtaken, LockRequest request, long sentNanos, boolean afterHolder) {}
+
+    /** Passes the lock to a successor, and then delivers the message. Empty if the delayed request has kept the successor out. */
+    private Optional<Successor> overtake(DelayedRequest delayed, LockRequest late, LockBackend other) {
+        // The two TTLs differ widely, so that the one of the late request shows on the lock of the successor.
+        Duration ttl = late.ttl().equals(TestTime.LONGER_TTL) ? time().renewedTtl() : TestTime.LONG_TTL;
+        LockRequest next = environment().request(late.name().value(), ttl);
+        WorkerThread<Optional<Successor>> rival = threads().start(() -> succeed(delayed, late, next, other));
+        if (isBlocked(rival)) {
+            delayed.disconnectClient(); // frees a mutex of this JVM, but not the lock of a row
+            if (isBlocked(rival)) {
+                delayed.deliver();
+                threads().join(rival, TestTime.TIMEOUT.multipliedBy(2));
+                return Optional.empty();
+            }
+        }
+        Optional<Successor> successor = threads().join(rival, TestTime.TIMEOUT);
+
+        delayed.deliver();
+
+        successor.ifPresent(holder -> assertHoldsAlone(holder, other));
+        return successor;
+    }
+
+    private Optional<Successor> succeed(DelayedRequest delayed, LockRequest late, LockRequest next, LockBackend other) {
+        try {
+            boolean afterHolder =
+                    environment().variant().freeLock() == FreeLock.EXPIRED || other.release(late) == Ownership.HELD;
+            long sent = time().nanos();
+            return other.tryAcquire(next) instanceof Acquisition.Granted
+                    ? Optional.of(new Successor(delayed, next, sent, afterHolder))
+                    : Optional.empty();
+        } catch (LockBackendException blocked) {
+            return Optional.empty(); // a store may limit the wait for a locked row
+        }
+    }
+
+    /** Waits for a thread. The time for which the JVM stood still does not count. */
+    private boolean isBlocked(WorkerThread<?> rival) {
+        Duration stalledBefore = time().stalled();
+        return !time().within(BLOCKED_AFTER, rival.result()::isDone)
+                && !time().within(time().stalled().minus(stalledBefore).multipliedBy(4), rival.result()::isDone);
+    }
+
+    /** Does not renew the lock, because that would undo a shortened TTL. */
+    private void assertHoldsAlone(Successor successor, LockBackend other) {
+        LockRequest request = successor.request();
+        String late = successor.overtaken() + " arrived late";
+        boolean granted = successor.overtaken().result() instanceof Acquisition.Granted;
+        boolean free = time().observe(successor.sentNanos(), request.ttl(), () -> environment()
+                .isFree(other, request.name().value()));
+        assertFalse(free, late + " and freed the lock of the successor" + NOT_ATOMIC);
+        assertFalse(
+                granted && !successor.afterHolder(),
+                late + ", and the answer was granted although a successor holds the lock" + NOT_ATOMIC);
+    }
+
+    private void assertKeepsItsTtl(Successor successor, LockBackend other) {
+        LockRequest request = successor.request();
+        String late = successor.overtaken() + " arrived late";
+        if (request.ttl().equals(TestTime.LONG_TTL)) {
+            Ownership found = time().observe(successor.sentNanos(), request.ttl(), () -> other.release(request));
+            assertTrue(found == Ownership.HELD, late + " and ended the lock of the successor" + NOT_ATOMIC);
+        } else {
+            assertFreeAfterTtl(other, request, late + " and took or extended the lock of the successor" + NOT_ATOMIC);
+        }
+    }
+
+    private void assertFreeAfterTtl(LockBackend other, LockRequest request, String otherwise) {
+        boolean free = time().within(request.ttl().plus(TestTime.BEFORE_SAFETY_POLL), () -> environment()
+                .isFree(other, request.name().value()));
+        assertTrue(free, otherwise);
+    }
+
+    @Test
+    @UsesFaults
+    @OnEveryFreeLock
+    @DisplayName("WAY-16 MUST let the lock expire if its client dies between two messages of an acquire request")
+    void way16_theLockOfADeadClientExpires() {
+        LockBackend other = environment().backend();
+        forEachMessage(2, number -> {
+            Way connection = environment().faultyConnection();
+            LockRequest request =
+                    environment().request(freeLock(other), time().ttl()).withAnswerWithin(time().ttl());
+            long start = time().nanos();
+            Optional<DelayedRequest> dying = DelayedRequest.send(this, connection, Operation.ACQUIRE, request, number);
+            if (dying.isEmpty()) {
+                time().requireWithin(start, request.ttl());
+                return false;
+            }
+
+            connection.close(); // after a mere cut the client could clean up
+
+            dying.get().result();
+            assertFreeAfterTtl(
+                    other,
+                    request,
+                    "the client died before " + dying.get()
+                            + ", and the lock did not expire: the write that stores the owner must also store the expiry");
+            return true;
+        });
+    }
+
+    @Test
+    @UsesFaults
+    @DisplayName(
+            "WAY-17 MUST report a request as unknown if its connection broke at any of its messages, unless another outcome or an answer is true")
+    void way17_aBrokenConnectionGivesNoFalseResult() {
+        Way connection = environment().faultyConnection();
+        LockBackend other = environment().backend();
+        for (Operation operation : List.of(Operation.ACQUIRE, Operation.RENEWAL, Operation.RELEASE)) {
+            forEachMessage(1, number -> {
+                environment().awaitAnswer(connection.backend());
+                String name = environment().newLockName();
+                Duration ttl = operation == Operation.RENEWAL ? time().renewedTtl() : TestTime.LONG_TTL;
+                long start = time().nanos();
+                LockRequest request = (operation == Operation.ACQUIRE
+                                ? environment().request(name, ttl)
+                                : acquire(other, name, ttl))
+                        .withTtl(TestTime.LONG_TTL)
+                        .withAnswerWithin(time().ttl());
+                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, operation, request, number);
+                if (delayed.isEmpty()) {
+                    time().requireWithin(start, ttl);
+                    return false;
+                }
+
+                delayed.get().disconnectClient();
+
+                String broke = "the connection broke at " + delayed.get();
+                Object result = delayed.get().result();
+                if (result instanceof LockBackendException failure) {
+                    assertNotEquals(Outcome.REFUSED, failure.outcome(), broke + ", so trying again can help");
+                    if (failure.outcome() == Outcome.NOT_APPLIED) {
+                        delayed.get().deliver();
+                        assertFalse(
+                                isApplied(operation, name, other),
+                                broke + ", and the request took effect although its outcome was NOT_APPLIED:"
+                                        + " after a write was sent, the outcome is UNKNOWN");
+                    }
+                    connection.letGo();
+                } else if (result == Ownership.HELD || result instanceof Acquisition.Granted) {
+                    connection.cut();
+                    assertTrue(
+                            isApplied(operation, name, other),
+                            broke + ", and the answer was " + result
+                                    + " although the request had no effect: a failure must be thrown");
+                } else if (operation == Operation.RELEASE
+                        && other.feature(ResendingClient.class).isPresent()) {
+                    connection.letGo(); // the copy of a release finds the lock free
+                } else {
+                    time().requireWithin(start, ttl);
+                    fail(broke + ", and the answer was " + result + ": a failure must be thrown, and not repeated");
+                }
+                return true;
+            });
+        }
+    }
+
+    private boolean isApplied(Operation operation, String name, LockBackend other) {
+        if (operation == Operation.RENEWAL) {
+            time().elapse(time().renewedTtl().plus(time().ttl()));
+        }
+        return environment().isFree(other, name) == (operation == Operation.RELEASE);
+    }
+}

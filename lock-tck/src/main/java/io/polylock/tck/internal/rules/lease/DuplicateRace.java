@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.tck.internal.rules.lease;
+
+import io.polylock.spi.LockBackend;
+import io.polylock.spi.LockRequest;
+import io.polylock.tck.internal.fixture.RuleGroup;
+import io.polylock.tck.internal.time.TestTime;
+import io.polylock.tck.internal.time.WorkerThread;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Lets copies of a holder's request race with one release and with the successor. Without a proxy this finds most requests that have
+ * two steps, because the end of a TTL rarely falls between two steps on a fast store.
+ */
+final class DuplicateRace {
+
+    private static final int ROUNDS = 60;
+    private static final int COPIES = 6;
+    private static final Duration POLL_INTERVAL = Duration.ofNanos(50_000);
+
+    private final RuleGroup rule;
+    private final LockBackend holder;
+    private final LockBackend other;
+
+    DuplicateRace(RuleGroup rule, LockBackend holder, LockBackend other) {
+        this.rule = rule;
+        this.holder = holder;
+        this.other = other;
+    }
+
+    /**
+     * Runs the races.
+     *
+     * @param copy sends one copy of the holder's request
+     * @param check checks the lock of the successor, which has the TTL {@link TestTime#LONG_TTL}
+     */
+    void run(Consumer<LockRequest> copy, Consumer<LockRequest> check) {
+        for (int round = 0; round < ROUNDS; round++) {
+            LockRequest late = rule.environment().request(rule.environment().newLockName(), TestTime.LONG_TTL);
+            rule.grantWithinTtl(holder, late);
+            List<WorkerThread<LockRequest>> copies = Stream.generate(
+                            () -> rule.threads().start(() -> {
+                                copy.accept(late);
+                                return late;
+                            }))
+                    .limit(COPIES)
+                    .toList();
+
+            Object unused = RuleGroup.ownershipIfAnswered(() -> other.release(late));
+            LockRequest successor = rule.acquireWhenFree(other, late.name().value(), TestTime.LONG_TTL, POLL_INTERVAL);
+
+            copies.forEach(thread -> rule.threads().join(thread, TestTime.TIMEOUT));
+            check.accept(successor);
+        }
+    }
+}
