@@ -13,6 +13,8 @@ module io.polylock.tck {
     opens io.polylock.tck;
     opens io.polylock.tck.internal.fixture to
             org.junit.platform.commons;
+    opens io.polylock.tck.internal.harness to
+            org.junit.platform.commons;
     opens io.polylock.tck.internal.rules.failure to
             org.junit.platform.commons;
     opens io.polylock.tck.internal.rules.feature to

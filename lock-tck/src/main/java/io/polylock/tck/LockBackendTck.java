@@ -8,6 +8,7 @@ import io.polylock.spi.LockClock;
 import io.polylock.tck.internal.fixture.RuleAttempts;
 import io.polylock.tck.internal.fixture.TckEnvironment;
 import io.polylock.tck.internal.harness.Harness;
+import io.polylock.tck.internal.harness.RunSummary;
 import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
 import io.polylock.tck.internal.rules.failure.ErrorRules;
 import io.polylock.tck.internal.rules.failure.MessageRules;
@@ -53,11 +54,13 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestClassOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * The tests of a lock backend: one test for each rule of {@code docs/development/spec.md}, named by the id and the sentence of the rule.
  *
- * <p>To test a backend, write a subclass, the test harness:
+ * <p>To test a backend, write a subclass, the test harness. If a URL opens the backend, extend {@link UrlTck}, which derives most of
+ * the following methods from it. Otherwise:
  *
  * <ol>
  *   <li>Implement {@link #createBackend}. This is enough to run most of the rules:
@@ -77,7 +80,8 @@ import org.junit.jupiter.api.TestClassOrder;
  * </ol>
  *
  * <p>A rule is skipped as <em>feature absent</em> if the backend does not declare the feature that the rule is about. It is
- * skipped as <em>not verified</em> if the test harness does not override the method that the rule needs.
+ * skipped as <em>not verified</em> if the test harness does not override the method that the rule needs. A run ends with a summary of
+ * both on the standard output, unless the configuration parameter {@code polylock.tck.summary} is {@code false}.
  *
  * <p>Each rule has one of three JUnit tags: {@code backend-rule} if it calls only the backend, {@code manager-rule} if it opens a
  * manager, and {@code process-rule} if it starts processes. All rules run unless the build selects tags.
@@ -90,6 +94,7 @@ import org.junit.jupiter.api.TestClassOrder;
  * configuration parameter {@code junit.jupiter.execution.parallel.enabled} of JUnit is {@code true}.
  */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
+@ExtendWith(RunSummary.class)
 public abstract class LockBackendTck {
 
     /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */
@@ -153,6 +158,11 @@ public abstract class LockBackendTck {
         return LockClock.system();
     }
 
+    /** Returns the connection faults for a test harness whose {@link #faults} have none. */
+    FaultInjector connectionFaults() {
+        return FaultInjector.NONE;
+    }
+
     /** Creates a manager. The tests of the test kit override this method to test a manager with a defect. */
     LockManager createManager(LockBackend backend, ManagerOptions options) {
         return LockManager.of(backend, options);
@@ -181,6 +191,7 @@ public abstract class LockBackendTck {
                 this::createUnreachableBackend,
                 this::createBackendWithWrongPassword,
                 this::faults,
+                connectionFaults(),
                 this::url,
                 this::isSingleHost,
                 this::classPath,
@@ -195,6 +206,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(2) // the simplest rules come first, because their failures name the mistake
     @DisplayName("Acquiring")
     class Acquiring extends AcquireRules {
         @Override
@@ -231,7 +243,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(2) // these rules take longest, and run one at a time
+    @Order(9) // these rules take longest, and run one at a time
     @DisplayName("Processes")
     class Processes extends ProcessRules {
         @Override
@@ -241,6 +253,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(3)
     @DisplayName("Expiry")
     class Expiry extends ExpiryRules {
         @Override
@@ -250,6 +263,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(4)
     @DisplayName("Releasing")
     class Releasing extends ReleaseRules {
         @Override
@@ -259,6 +273,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(5)
     @DisplayName("Renewing")
     class Renewing extends RenewRules {
         @Override
@@ -313,6 +328,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(7)
     @DisplayName("Connection faults")
     class ConnectionFaults extends ConnectionFaultRules {
         @Override
@@ -322,6 +338,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(8)
     @DisplayName("Requests in several messages")
     class SeveralMessages extends MessageRules {
         @Override
@@ -477,6 +494,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(6)
     @DisplayName("Input")
     class Input extends InputRules {
         @Override

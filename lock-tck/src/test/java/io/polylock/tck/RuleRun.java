@@ -38,6 +38,7 @@ record RuleRun(TestExecutionResult result, List<String> repetitions) {
                         .map(test -> DiscoverySelectors.selectNestedMethod(
                                 List.of(harness), KitTests.groupOf(test), test.getName(), test.getParameterTypes()))
                         .toList())
+                .configurationParameter("polylock.tck.summary", "false")
                 .configurationParameters(configuration)
                 .build();
         LauncherFactory.create().execute(request, new TestExecutionListener() {

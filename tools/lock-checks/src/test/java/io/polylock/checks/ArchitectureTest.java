@@ -302,11 +302,13 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyToolsPrint() {
+    void onlyToolsAndTheSummaryOfTheKitPrint() {
         DescribedPredicate<JavaClass> system = describe("System", owner -> owner.isEquivalentTo(System.class));
         noClasses()
                 .that()
                 .resideOutsideOfPackages(TOOLS)
+                .and()
+                .doNotHaveFullyQualifiedName(KIT + ".internal.harness.RunSummary")
                 .should()
                 .accessFieldWhere(describe(
                         "System.out or System.err",

@@ -4,10 +4,9 @@ package io.polylock.containers;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.QuorumMember;
-import io.polylock.tck.LockBackendTck;
+import io.polylock.tck.UrlTck;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +17,7 @@ import org.testcontainers.junit.jupiter.Testcontainers;
 /** Runs the test kit on a quorum of three containers. */
 @Testcontainers
 @Tag("containers")
-class QuorumContainerTckIT extends LockBackendTck {
+class QuorumContainerTckIT extends UrlTck {
 
     @Container
     static final GenericContainer<?> FIRST = redis();
@@ -40,14 +39,9 @@ class QuorumContainerTckIT extends LockBackendTck {
     }
 
     @Override
-    protected LockBackend createBackend() {
-        return LockBackend.open(BackendUrl.parse(url().orElseThrow()));
-    }
-
-    @Override
-    protected Optional<String> url() {
-        return Optional.of("redlock://" + String.join(",", addresses()) + "?maxTtl="
-                + Duration.ofDays(365).toMillis());
+    protected String storeUrl() {
+        return "redlock://" + String.join(",", addresses()) + "?maxTtl="
+                + Duration.ofDays(365).toMillis();
     }
 
     private static List<String> addresses() {

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.containers;
 
-import io.polylock.spi.BackendUrl;
-import io.polylock.spi.LockBackend;
 import io.polylock.tck.FaultInjector;
-import io.polylock.tck.LockBackendTck;
-import java.util.Optional;
+import io.polylock.tck.UrlTck;
 import org.junit.jupiter.api.Tag;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.junit.jupiter.Container;
@@ -13,19 +10,14 @@ import org.testcontainers.junit.jupiter.Testcontainers;
 
 @Testcontainers
 @Tag("containers")
-class RedisContainerTckIT extends LockBackendTck {
+class RedisContainerTckIT extends UrlTck {
 
     @Container
     static final GenericContainer<?> STORE = new GenericContainer<>("redis:7-alpine").withExposedPorts(6379);
 
     @Override
-    protected LockBackend createBackend() {
-        return LockBackend.open(BackendUrl.parse(url().orElseThrow()));
-    }
-
-    @Override
-    protected Optional<String> url() {
-        return Optional.of("redis://" + STORE.getHost() + ":" + STORE.getFirstMappedPort());
+    protected String storeUrl() {
+        return "redis://" + STORE.getHost() + ":" + STORE.getFirstMappedPort();
     }
 
     @Override

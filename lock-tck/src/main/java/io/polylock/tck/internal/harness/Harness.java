@@ -17,6 +17,7 @@ import java.util.function.Supplier;
  * What the rules need from the exported package, and what is not public there: the methods of the test harness, and the constructors
  * of two exceptions. Each is called only when a rule needs it.
  *
+ * @param connectionFaults breaks the connections if {@code faults} cannot
  * @param featureAbsent creates the exception for the name of a feature
  * @param neverInTime creates the exception for the number of attempts and the failure of the last one
  */
@@ -25,6 +26,7 @@ public record Harness(
         Supplier<Optional<LockBackend>> unreachableBackend,
         Supplier<Optional<LockBackend>> backendWithWrongPassword,
         Supplier<FaultInjector> faults,
+        FaultInjector connectionFaults,
         Supplier<Optional<String>> url,
         BooleanSupplier singleHost,
         Supplier<String> classPath,

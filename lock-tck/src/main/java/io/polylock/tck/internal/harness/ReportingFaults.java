@@ -3,6 +3,7 @@ package io.polylock.tck.internal.harness;
 
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
+import io.polylock.tck.NotVerifiedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -14,10 +15,12 @@ import java.util.function.Consumer;
 public final class ReportingFaults implements FaultInjector {
 
     private final FaultInjector hooks;
+    private final FaultInjector connectionFaults;
     private final Consumer<String> injected;
 
-    public ReportingFaults(FaultInjector hooks, Consumer<String> injected) {
-        this.hooks = hooks;
+    public ReportingFaults(Harness harness, Consumer<String> injected) {
+        this.hooks = harness.faults().get();
+        this.connectionFaults = harness.connectionFaults();
         this.injected = injected;
     }
 
@@ -92,7 +95,14 @@ public final class ReportingFaults implements FaultInjector {
 
     @Override
     public FaultInjector.Way openWay() {
-        return hooks.openWay();
+        try {
+            return hooks.openWay();
+        } catch (NotVerifiedException unverified) {
+            if (HarnessCapability.CONNECTION.isMissingIn(unverified)) {
+                return connectionFaults.openWay();
+            }
+            throw unverified;
+        }
     }
 
     @Override
@@ -102,6 +112,7 @@ public final class ReportingFaults implements FaultInjector {
 
     @Override
     public void heal() {
+        connectionFaults.heal();
         hooks.heal();
     }
 }

@@ -24,7 +24,7 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
 
     private static final Map<RuleOutcome.Kind, String> MEANINGS = Map.of(
             RuleOutcome.Kind.NOT_VERIFIED,
-            "it is unknown whether the backend follows the rule. The line of the rule names what the test needs. A test"
+            "it is unknown whether the backend follows the rule. A test"
                     + " class of your own can cause more faults than a URL, and --slow helps if answers came too late.",
             RuleOutcome.Kind.FEATURE_ABSENT,
             "the rule is about a feature that the backend does not declare.");
@@ -116,9 +116,14 @@ record Report(Subject subject, List<RuleResult> results, Duration took) {
         return summary;
     }
 
-    /** Explanations of the outcomes in this report that need one, and the reasons for all repetitions, by name. */
+    /** The rules that were not verified by what they need, explanations of the outcomes, and the reasons for all repetitions. */
     Map<String, String> notes() {
         Map<String, String> notes = new LinkedHashMap<>();
+        for (RuleResult result : results) {
+            if (result.outcome() instanceof RuleOutcome.NotVerified open) {
+                notes.merge(open.missing(), result.rule().id(), (earlier, id) -> earlier + ", " + id);
+            }
+        }
         for (RuleOutcome.Kind kind : RuleOutcome.Kind.values()) {
             if (MEANINGS.containsKey(kind) && count(kind) > 0) {
                 notes.put(kind.toString(), MEANINGS.get(kind));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.cli;
 
-import io.polylock.spi.LockBackend;
 import io.polylock.tck.LockBackendTck;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +47,7 @@ final class RuleRunner {
     /**
      * Creates a runner for one test harness.
      *
-     * @param store the store for a {@link UrlTck}; empty for a harness that has its own
+     * @param store the store for a {@link CommandTck}; empty for a harness that has its own
      * @param slowness the factor for the time that a rule may take
      */
     RuleRunner(Class<? extends LockBackendTck> harness, Optional<TestedStore> store, double slowness) {
@@ -64,8 +63,6 @@ final class RuleRunner {
      * @throws IllegalArgumentException if a selected rule does not exist
      */
     List<RuleResult> run(RuleSelection selection, ProgressListener progress) {
-        Optional<LockBackend> client =
-                store.map(TestedStore::open); // a memory store is deleted when its last client is closed
         try (LauncherSession session = LauncherFactory.openSession(CONFIG)) {
             store.ifPresent(given -> StoreParameterResolver.put(session, given));
             TestPlan everything = session.getLauncher().discover(request(RuleSelection.ALL));
@@ -77,8 +74,6 @@ final class RuleRunner {
             runOnOwnThread(() -> session.getLauncher().execute(plan, resultCollector));
             progress.end();
             return resultCollector.results();
-        } finally {
-            client.ifPresent(LockBackend::close);
         }
     }
 
@@ -105,6 +100,7 @@ final class RuleRunner {
                 .selectors(kit)
                 .filters(chosen)
                 .enableImplicitConfigurationParameters(false)
+                .configurationParameter("polylock.tck.summary", "false") // the report has one
                 .configurationParameter("junit.jupiter.execution.timeout.default", longest)
                 .configurationParameter("junit.jupiter.execution.timeout.thread.mode.default", "separate_thread")
                 .configurationParameter("junit.jupiter.execution.parallel.enabled", "true")

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.engine.support.store.Namespace;
 import org.junit.platform.launcher.LauncherSession;
 
-/** Passes the store to the constructor of {@link UrlTck}. */
+/** Passes the store to the constructor of {@link CommandTck}. */
 final class StoreParameterResolver implements ParameterResolver {
 
     StoreParameterResolver() {}

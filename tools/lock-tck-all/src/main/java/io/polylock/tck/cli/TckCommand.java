@@ -166,7 +166,7 @@ public final class TckCommand implements Callable<Integer> {
         TestedStore found = TestedStore.find(url, additional);
         TestedStore store = wrongUrl.map(found::allowingFailedLogins).orElse(found);
         String backend = store.probe();
-        Class<? extends UrlTck> kit = singleHost ? UrlTck.OnSingleHost.class : UrlTck.class;
+        Class<? extends CommandTck> kit = singleHost ? CommandTck.OnSingleHost.class : CommandTck.class;
         return run(new RuleRunner(kit, Optional.of(store), slow), store.toString(), store.scheme(), backend);
     }
 

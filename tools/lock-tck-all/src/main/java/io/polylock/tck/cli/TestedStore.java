@@ -79,10 +79,6 @@ final class TestedStore {
         return url.scheme();
     }
 
-    LockBackend open() {
-        return open(text);
-    }
-
     /** Opens a URL as the library does. Any thread finds the backends and drivers on the additional class path. */
     LockBackend open(String otherUrl) {
         Thread thread = Thread.currentThread();
@@ -133,7 +129,7 @@ final class TestedStore {
     private String look() {
         LockRequest request = new LockRequest(
                 new LockName("tck/" + UUID.randomUUID()), OwnerToken.random(), "kit", TTL, ANSWER_WITHIN);
-        try (LockBackend backend = open()) {
+        try (LockBackend backend = open(text)) {
             try {
                 if (backend.tryAcquire(request) instanceof Acquisition.Granted) {
                     backend.release(request);

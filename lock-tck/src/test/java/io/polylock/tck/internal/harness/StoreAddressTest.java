@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.tck.cli;
+package io.polylock.tck.internal.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("tools")
 class StoreAddressTest {
 
     @ParameterizedTest

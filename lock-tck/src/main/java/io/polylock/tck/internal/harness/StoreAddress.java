@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.tck.cli;
+package io.polylock.tck.internal.harness;
 
 import java.util.Locale;
 import java.util.Map;
@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param port the port, or the default port of the scheme
  * @param after the rest of the URL; may contain a password
  */
-record StoreAddress(String before, String host, int port, String after) {
+public record StoreAddress(String before, String host, int port, String after) {
 
     /** Does not match a scheme with a plus, because clients of a cluster or of sentinels connect to further servers. */
     private static final Pattern ONE_HOST = Pattern.compile(
@@ -48,7 +48,7 @@ record StoreAddress(String before, String host, int port, String after) {
      * Finds the address in a URL. Empty if there is none or more than one, if the port is unknown, or if the client may
      * connect to other addresses.
      */
-    static Optional<StoreAddress> in(String url) {
+    public static Optional<StoreAddress> in(String url) {
         Matcher parts = ONE_HOST.matcher(url.strip());
         if (!parts.matches()
                 || (parts.group(2).equalsIgnoreCase("mongodb")
@@ -62,7 +62,7 @@ record StoreAddress(String before, String host, int port, String after) {
     }
 
     /** The same URL with a port of this machine, such as that of a proxy. */
-    String urlAt(int localPort) {
+    public String urlAt(int localPort) {
         return before + "127.0.0.1:" + localPort + after;
     }
 
