@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.servers;
 
+import io.polylock.spi.Fencing;
+import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.FaultProxy;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The faults of the test kit that are the same for every database server. A subclass adds those that need its commands. */
 abstract sealed class DatabaseFaults implements FaultInjector permits PostgresFaults, MySqlFaults, MongoFaults {
@@ -42,6 +46,23 @@ abstract sealed class DatabaseFaults implements FaultInjector permits PostgresFa
 
     /** Moves the expiry of a lock, and returns the number of changed records. */
     abstract int shorten(LockName name, Duration by);
+
+    /** Returns foreign records that keep every backend from granting the lock. */
+    abstract List<Intervention> foreignLocks();
+
+    /** Returns the record of a free lock whose fencing token cannot grow. */
+    abstract Intervention usedUpToken();
+
+    /** Records that another program may write in place of a lock. A fencing token counts only if the backend has the feature. */
+    @Override
+    public List<Intervention> foreignValues() {
+        try (LockBackend client = clients.open().apply(url)) {
+            return Stream.concat(
+                            foreignLocks().stream(),
+                            client.feature(Fencing.class).map(fencing -> usedUpToken()).stream())
+                    .toList();
+        }
+    }
 
     /** The states that {@link #heal()} ends. */
     final RefusalStates states() {

@@ -17,7 +17,7 @@ public interface RedisBackendUnderTest {
     /** The key that holds a lock and expires with it. */
     String lockKey(LockName name);
 
-    /** The key of the fencing counter of a lock. */
+    /** The key of the fencing counter of a lock. Not called for a backend without fencing tokens. */
     String counterKey(LockName name);
 
     /**

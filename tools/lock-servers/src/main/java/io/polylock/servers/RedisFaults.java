@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.servers;
 
+import io.polylock.spi.Fencing;
+import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.tck.FaultInjector;
 import io.polylock.tck.FaultProxy;
@@ -129,18 +131,24 @@ public final class RedisFaults implements FaultInjector {
         admin.ask("EVAL", AGE, "1", backend.lockKey(name), Long.toString(by.toMillis()));
     }
 
-    /** Values that another program may write to the key of the lock or of its fencing counter. */
+    /** Values that another program may write to the key of the lock, and of its fencing counter if the backend has one. */
     @Override
     public List<Intervention> foreignValues() {
-        return List.of(
+        List<Intervention> values = new ArrayList<>(List.of(
                 atLock("a string without a TTL", "SET", "foreign"),
                 atLock("an empty string", "SET", ""),
                 atLock("a string of another program, with a TTL", "SET", "foreign", "PX", "60000"),
                 atLock("a list", "RPUSH", "foreign"),
-                atLock("a hash", "HSET", "foreign", "1"),
-                atCounter("a fencing counter beyond 2^53", "SET", backend.counter("9007199254740993")),
-                atCounter("a fencing counter that is not a number", "SET", backend.counter("many")),
-                atCounter("a list instead of the fencing counter", "RPUSH", "foreign"));
+                atLock("a hash", "HSET", "foreign", "1")));
+        try (LockBackend client = backend.open(server.url())) {
+            if (client.feature(Fencing.class).isPresent()) {
+                values.addAll(List.of(
+                        atCounter("a fencing counter beyond 2^53", "SET", backend.counter("9007199254740993")),
+                        atCounter("a fencing counter that is not a number", "SET", backend.counter("many")),
+                        atCounter("a list instead of the fencing counter", "RPUSH", "foreign")));
+            }
+        }
+        return values;
     }
 
     @Override

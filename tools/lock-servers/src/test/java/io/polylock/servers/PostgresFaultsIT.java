@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.Fencing;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -27,6 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -178,7 +181,8 @@ class PostgresFaultsIT {
 
     @Test
     void leavesForeignValuesInThePlaceOfWhateverIsThere() throws SQLException {
-        assertThat(faults.foreignValues()).hasSizeGreaterThan(3);
+        assertThat(faults.foreignValues()).hasSizeGreaterThan(3).anyMatch(each -> each.what()
+                .startsWith("a free row"));
         for (Intervention each : faults.foreignValues()) {
             ask(TAKE);
             each.act().accept(NAME);
@@ -309,6 +313,11 @@ class PostgresFaultsIT {
 
     /** A client with one connection and one lock. */
     private record Client(Connection connection) implements LockBackend {
+
+        @Override
+        public <T extends BackendFeature> Optional<T> feature(Class<T> type) {
+            return BackendFeature.find(List.of(new Fencing() {}), type);
+        }
 
         @Override
         public Acquisition tryAcquire(LockRequest request) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
+import io.polylock.spi.Fencing;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
@@ -188,7 +190,10 @@ class RedisFaultsIT {
                 "a list", List.of("list", "-1"),
                 "a hash", List.of("hash", "-1"));
         List<Intervention> all = faults.foreignValues();
-        assertThat(all).extracting(Intervention::what).containsAll(expected.keySet());
+        assertThat(all)
+                .extracting(Intervention::what)
+                .containsAll(expected.keySet())
+                .anyMatch(what -> what.contains("counter"));
         for (Intervention each : all) {
             ask("SET", KEY, "mine", "PX", "60000");
             ask("SET", "counter:" + KEY, "1 mine", "PX", "60000");
@@ -365,6 +370,11 @@ class RedisFaultsIT {
 
     /** A client with one connection, which does not wait for the release of {@link #NAME}, so that a test can hold it up. */
     private record Client(String url, RedisConnection connection) implements LockBackend {
+
+        @Override
+        public <T extends BackendFeature> Optional<T> feature(Class<T> type) {
+            return BackendFeature.find(List.of(new Fencing() {}), type);
+        }
 
         @Override
         public Acquisition tryAcquire(LockRequest request) {
