@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,24 +49,7 @@ class FalseAlarmsTest {
     @Test
     void aStallOutlastsTheWaitBeforeAFailedRequestIsRepeated() {
         AtomicBoolean once = new AtomicBoolean();
-        Mutant stalled = Mutant.ofEngine(
-                "correct",
-                "has no defect",
-                "ERR-4",
-                (backend, options, store) -> LockManager.of(
-                        new DelegatingBackend(backend) {
-                            @Override
-                            public Acquisition tryAcquire(LockRequest request) {
-                                store.pass(once.getAndSet(true) ? Duration.ZERO : Duration.ofSeconds(1));
-                                return super.tryAcquire(request);
-                            }
-                        },
-                        options));
-
-        MutantRun run = MutantRun.of(stalled, new Stall(1, Duration.ofMillis(70)));
-
-        assertThat(run.verdict()).as(run.toString()).isEqualTo(MutantRun.Verdict.SURVIVED);
-        assertThat(run.repetitions()).hasSize(1);
+        assertPassesOnABusyMachine("ERR-4", request -> !once.getAndSet(true), Duration.ofSeconds(1));
     }
 
     /** On MongoDB a release waits for seconds behind those of a busy lock. */
@@ -175,6 +159,52 @@ class FalseAlarmsTest {
     @ValueSource(strings = {"ACQ-11", "WAI-8", "WAI-12"})
     void theStoreSignalsWhileTheLockIsHeld(String rule) {
         assertPasses(rule, Stall.NONE, (correct, store) -> WaitMutants.signallingContention(correct, 10));
+    }
+
+    @Test
+    void falseSignalsRaiseAWaitToTwentyRequests() {
+        assertPasses("ACQ-11", Stall.NONE, (correct, store) -> WaitMutants.signallingContention(correct, 17));
+    }
+
+    /** The SPI promises no further signal until the client has asked again. */
+    @ParameterizedTest
+    @ValueSource(strings = {"RWL-7", "SIG-2", "SIG-3"})
+    void theStoreIsSilentAfterAFalseSignal(String rule) {
+        assertPasses(rule, Stall.NONE, (correct, store) -> new OneSignalPerRequest(correct));
+    }
+
+    @Test
+    void aStallOutlastsAWaitWithoutAnswers() {
+        AtomicBoolean once = new AtomicBoolean();
+        assertPassesOnABusyMachine("FLT-11", request -> !once.getAndSet(true), Duration.ofMillis(600));
+    }
+
+    @Test
+    void aRequestReachesTheBackendLongAfterItsFutureWasCancelled() {
+        AtomicInteger requests = new AtomicInteger();
+        assertPassesOnABusyMachine("ASY-2", request -> requests.incrementAndGet() == 2, Duration.ofMillis(300));
+    }
+
+    /** Delays some acquire requests between the manager and the backend. The rule must then be repeated once. */
+    private static void assertPassesOnABusyMachine(String rule, Predicate<LockRequest> late, Duration delay) {
+        Mutant stalled = Mutant.ofEngine(
+                "correct",
+                "has no defect",
+                rule,
+                (backend, options, store) -> LockManager.of(
+                        new DelegatingBackend(backend) {
+                            @Override
+                            public Acquisition tryAcquire(LockRequest request) {
+                                store.pass(late.test(request) ? delay : Duration.ZERO);
+                                return super.tryAcquire(request);
+                            }
+                        },
+                        options));
+
+        MutantRun run = MutantRun.of(stalled, new Stall(1, Duration.ofMillis(70)));
+
+        assertThat(run.verdict()).as(run.toString()).isEqualTo(MutantRun.Verdict.SURVIVED);
+        assertThat(run.repetitions()).hasSize(1);
     }
 
     /** A quorum does that if a subscription reaches a node before the holder's request. */

@@ -76,6 +76,9 @@ class MutantsTest {
         assertThat(runs)
                 .filteredOn(run -> run.verdict() != (run.mutant().isCorrect() ? Verdict.SURVIVED : Verdict.KILLED))
                 .isEmpty();
+        assertThat(runs)
+                .filteredOn(run -> run.failure().matches("(?s).*PT-?[0-9].*"))
+                .isEmpty();
     }
 
     @Test

@@ -165,6 +165,11 @@ final class WaitMutants {
                                 return answer;
                             }
                         }),
+                Mutant.ofBackend(
+                        "W8c",
+                        "signals a held lock so often that a wait sends 21 requests",
+                        "ACQ-11",
+                        (correct, store) -> signallingContention(correct, 18)),
                 withSettings(
                         "W8a",
                         "polls although it has a subscription",

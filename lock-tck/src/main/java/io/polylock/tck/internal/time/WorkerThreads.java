@@ -66,7 +66,11 @@ public final class WorkerThreads {
                 throw late;
             }
             time.requireNoPauseIfUnanswered(e.getCause());
-            throw new AssertionError("a worker failed: " + e.getCause(), e.getCause());
+            throw new AssertionError(
+                    e.getCause() instanceof AssertionError failed
+                            ? failed.getMessage()
+                            : "a worker failed: " + e.getCause(),
+                    e.getCause());
         }
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -50,6 +52,9 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
 
     private static final Duration REQUEST_TIMEOUT = TimeoutScale.stretch(Duration.ofMillis(500));
 
+    private static final String MUST_THROW =
+            "a request got no answer, so the backend must throw, and neither guess an answer nor retry";
+
     /** The two faults by which the answer is lost after the store has processed the request. */
     private static final List<Consumer<Way>> LOST_REPLIES = List.of(Way::cutNextReply, Way::loseNextReply);
 
@@ -58,14 +63,25 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
     }
 
     /** Returns the outcome. NOT_APPLIED is right if the message without an answer was a read; WAY-17 checks that for each message. */
-    private static Outcome assertUnanswered(Executable request) {
-        Outcome outcome = assertThrows(
-                        LockBackendException.class,
-                        request,
-                        "a request got no answer, so the backend must throw, and neither guess an answer nor retry")
+    private Outcome assertUnanswered(Executable request) {
+        Outcome outcome = assertEndsInTime(() -> assertThrows(LockBackendException.class, request, MUST_THROW))
                 .outcome();
         assertNotEquals(Outcome.REFUSED, outcome, "a request got no answer, so trying again can help");
         return outcome;
+    }
+
+    /** Sends a request on another thread, because a client without a timeout would wait for ever for a lost answer. */
+    private <T> T assertEndsInTime(Callable<T> request) {
+        Duration stalledBefore = time().stalled();
+        WorkerThread<T> sender = threads().start(request);
+        boolean ended = time().within(REQUEST_TIMEOUT.multipliedBy(3), sender.result()::isDone)
+                || time().within(time().stalled().minus(stalledBefore), sender.result()::isDone);
+        if (!ended) {
+            time().requireNoPause();
+            fail("a request without an answer did not end within three times its timeout of " + REQUEST_TIMEOUT
+                    + ": the timeout of the socket must follow answerWithin");
+        }
+        return threads().join(sender, TestTime.TIMEOUT);
     }
 
     private void assertBecomesFree(LockBackend other, String name, Outcome outcome) {
@@ -81,7 +97,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
     @ManagerRule
     @UsesFaults
     @DisplayName(
-            "WAY-1 MUST NOT take an acquire request as answered when its connection broke or became silent, and MUST undo it long before its TTL ends")
+            "WAY-1 MUST fail an acquire request in time when its connection broke or became silent, and MUST undo it long before its TTL ends")
     void way1_anAcquireWithoutAnAnswerIsUndone() throws Exception {
         LockBackend other = environment().backend();
         for (Consumer<Way> lostReply : LOST_REPLIES) {
@@ -138,10 +154,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
                     environment().lockWithoutRenewal(manager(connection.backend()), name, TestTime.LONG_TTL));
             lostReply.accept(connection);
 
-            assertEquals(
-                    ReleaseOutcome.UNKNOWN,
-                    lease.release(),
-                    "a release got no answer, so the backend must throw, and neither guess an answer nor retry");
+            assertEquals(ReleaseOutcome.UNKNOWN, assertEndsInTime(lease::release), MUST_THROW);
 
             time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
                     .isFree(other, name));

@@ -170,8 +170,8 @@ public abstract class StoreFaultRules extends RuleGroup {
         environment().awaitAnswer(backend);
 
         assertTrue(environment().isFree(backend, ended), "the TTL did not continue while the store was down");
+        assertEquals(Ownership.HELD, backend.renew(holder), "the store has lost a lock in a crash");
         assertContended(backend.tryAcquire(environment().request(holder.name().value(), TestTime.LONG_TTL)));
-        assertHeld(backend.renew(holder));
         assertFalse(waiter.result().isDone(), "the waiting call has the lock of another owner");
         assertHeld(backend.release(holder));
         assertTrue(threads().join(waiter, TestTime.TIMEOUT).isHeld());

@@ -298,15 +298,18 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
                 .lockWithoutRenewal(
                         environment().manager(backend), environment().newLockName(), TestTime.LONG_TTL);
         backend.onAcquire = FaultyBackend.Fault.LOSE_REQUEST;
-        Duration wait = Duration.ofMillis(500);
+        Duration wait = time().scaled(Duration.ofMillis(500));
+        Duration limit = wait.plus(TestTime.TIMEOUT);
 
         long start = time().nanos();
         WorkerThread<Lease> waiter = threads().start(() -> lock.acquire(wait));
 
-        assertUnknown(threads().failure(waiter, TestTime.TIMEOUT));
+        Throwable end = threads().failure(waiter, limit);
         Duration took = time().since(start);
-        assertTrue(took.compareTo(wait) >= 0 && took.compareTo(TestTime.TIMEOUT) < 0, "the request took " + took);
-        assertTrue(backend.acquires.get() > 1, "the call did not try again");
+        assertTrue(took.compareTo(wait) >= 0 && took.compareTo(limit) < 0, "a wait of " + wait + " took " + took);
+        time().assertInTime(backend.acquires.get() > 0, "the wait ended before its first request");
+        assertUnknown(end);
+        time().assertInTime(backend.acquires.get() > 1, "the wait ended before the call had tried again");
     }
 
     @Test

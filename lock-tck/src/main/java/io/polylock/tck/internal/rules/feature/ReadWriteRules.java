@@ -505,8 +505,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
                 subscriptions.add(environment()
                         .feature(backend, ReleaseSignals.class)
                         .watch(writer.name(), counter, TestTime.TIMEOUT));
-                assertContended(backend.tryAcquire(request(name)));
-                counter.signals.set(0); // false signals must not count
+                counter.signals.addAndGet(-askUntilQuiet(backend, counter, name)); // false signals must not count
             }
             assertHeld(client.backend.release(writer));
             LockRequest member = client.read(name);

@@ -68,8 +68,7 @@ public abstract class SignalRules extends RuleGroup {
                 LockBackend waiting = round % 3 == 0 ? one : two;
                 SignalCounter other = round % 3 == 0 ? first : second;
                 LockRequest owner = acquire(releaser, name.value(), TestTime.LONG_TTL);
-                assertContended(waiting.tryAcquire(environment().request(name.value(), TestTime.LONG_TTL)));
-                int before = other.signals.get();
+                int before = askUntilQuiet(waiting, other, name.value());
                 assertHeld(releaser.release(owner));
                 time().eventually(
                                 "the other client receives a signal",
@@ -99,8 +98,7 @@ public abstract class SignalRules extends RuleGroup {
             LockBackend other = environment().backend();
             for (int round = 0; round <= 3; round++) {
                 LockRequest owner = acquire(other, name.value(), TestTime.LONG_TTL);
-                assertContended(backend.tryAcquire(environment().request(name.value(), TestTime.LONG_TTL)));
-                int earlier = continued.signals.get();
+                int earlier = askUntilQuiet(backend, continued, name.value());
                 assertHeld(other.release(owner));
                 time().eventually(
                                 "the other subscription receives a signal",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.internal.rules.lease;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -39,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.opentest4j.AssertionFailedError;
 
 /** ACQ: acquire requests and waits. */
 public abstract class AcquireRules extends RuleGroup {
@@ -55,14 +55,30 @@ public abstract class AcquireRules extends RuleGroup {
         LockBackend first = environment().backend();
         LockBackend second = environment().backend();
         for (String label : List.of("kit", "", "it's; \"--", "\uD83D\uDD12".repeat(255))) {
-            LockRequest owner = Requests.withLabel(environment().request(freeLock(first), TestTime.LONG_TTL), label);
+            String name = freeLock(second);
+            LockRequest owner = Requests.withLabel(environment().request(name, TestTime.LONG_TTL), label);
             int length = label.codePointCount(0, label.length());
 
-            assertGranted(assertDoesNotThrow(
-                    () -> first.tryAcquire(owner), "an acquire with a label of " + length + " code points"));
+            Acquisition answer;
+            try {
+                answer = tryAcquire(first, owner);
+            } catch (LockBackendException failure) {
+                time().requireNoPauseIfUnanswered(failure);
+                throw new AssertionFailedError(
+                        "an acquire with a label of " + length + " code points threw " + failure, failure);
+            }
 
-            assertContended(second.tryAcquire(environment().request(owner.name().value(), TestTime.LONG_TTL)));
-            assertContended(first.tryAcquire(environment().request(owner.name().value(), TestTime.LONG_TTL)));
+            assertInstanceOf(Acquisition.Granted.class, answer, whyNotGranted());
+            assertInstanceOf(
+                    Acquisition.Contended.class,
+                    tryAcquire(second, environment().request(name, TestTime.LONG_TTL)),
+                    "a second client got a held lock: the write must require a free lock and be committed,"
+                            + " and the owner must be the request's owner token, not the host or the thread");
+            assertInstanceOf(
+                    Acquisition.Contended.class,
+                    first.tryAcquire(environment().request(name, TestTime.LONG_TTL)),
+                    "a second owner of one client got a held lock: the owner must be the request's owner token,"
+                            + " not the client");
             for (int digit : new int[] {0, 31}) {
                 assertInstanceOf(
                         Acquisition.Contended.class,
@@ -71,6 +87,16 @@ public abstract class AcquireRules extends RuleGroup {
                                 + " of 0 to 31");
             }
         }
+    }
+
+    private String whyNotGranted() {
+        return switch (environment().variant().freeLock()) {
+            case NEW -> "a lock that was never held must be granted";
+            case RELEASED -> "a lock is still taken after its release: the release must free it, and be committed";
+            case EXPIRED ->
+                "a lock of " + time().scaled(BRIEF_TTL) + " is still taken " + AFTER_EXPIRY + " after its end:"
+                        + " its expiry is missing, is rounded to seconds, has another unit, or is compared with an old time";
+        };
     }
 
     @Test
@@ -92,11 +118,15 @@ public abstract class AcquireRules extends RuleGroup {
 
         Duration left = TestTime.LONG_TTL.minus(time().since(start));
         LockRequest last = Requests.withLabel(environment().request(name, TestTime.LONG_TTL), "refused");
-        Acquisition.Contended refused = assertContended(backend.tryAcquire(last));
+        Acquisition.Contended refused = assertInstanceOf(
+                Acquisition.Contended.class,
+                backend.tryAcquire(last),
+                "a held lock has become free: a contended request has changed its TTL");
         refused.freeIn().ifPresent(freeIn -> {
             assertTrue(
                     freeIn.compareTo(left.plusMillis(100)) <= 0,
-                    "freeIn is " + freeIn + ", but " + left + " of the TTL remains");
+                    "freeIn is " + freeIn + ", but " + left
+                            + " of the TTL remains: a contended request has changed its TTL, or the expiry is wrong");
             assertFalse(freeIn.isNegative() || freeIn.isZero(), "freeIn " + freeIn + " of a held lock is not positive");
         });
         assertEquals(
@@ -197,9 +227,7 @@ public abstract class AcquireRules extends RuleGroup {
         prepare(backend, names, environment().variant().freeLock());
 
         long start = time().nanos();
-        List<LockRequest> held = names.stream()
-                .map(name -> acquire(backend, name, TestTime.LONG_TTL))
-                .toList();
+        List<LockRequest> held = SimilarNames.acquireAll(this, backend, names);
 
         held.forEach(request -> assertHeldWithin(start, TestTime.LONG_TTL, () -> backend.release(request)));
     }
@@ -325,7 +353,7 @@ public abstract class AcquireRules extends RuleGroup {
     @Test
     @ManagerRule
     @DisplayName(
-            "ACQ-11 MUST NOT send more requests during a wait than a poll whose pauses double, apart from one for each release signal")
+            "ACQ-11 MUST NOT send more requests during a wait than a poll whose pauses double, apart from one for each release signal, and no more than twenty in 0.8 s")
     void acq11_waitingSendsFewRequests() throws Exception {
         String name = environment().newLockName();
         acquire(environment().backend(), name, TestTime.LONG_TTL);
@@ -338,6 +366,10 @@ public abstract class AcquireRules extends RuleGroup {
 
         int polls = backend.acquires.get() - backend.signals.get();
         assertTrue(polls <= 10, polls + " requests in 0.8 s, beyond one for each signal");
+        assertTrue(
+                backend.acquires.get() <= 20,
+                backend.acquires.get() + " requests in 0.8 s, because " + backend.signals.get()
+                        + " signals came for a held lock");
         assertThrows(LockTimeoutException.class, () -> wanted.acquire(Duration.ZERO));
     }
 
@@ -353,12 +385,15 @@ public abstract class AcquireRules extends RuleGroup {
             LockRequest first = acquire(one, name, TestTime.LONG_TTL);
             assertContended(two.tryAcquire(environment().request(name, TestTime.LONG_TTL)));
             assertHeld(one.renew(first));
+            assertContended(tryAcquire(two, environment().request(name, TestTime.LONG_TTL)));
             assertHeld(one.release(first));
 
             LockRequest second = acquire(two, name, TestTime.LONG_TTL);
             assertContended(one.tryAcquire(environment().request(name, TestTime.LONG_TTL)));
-            assertEquals(Ownership.OTHER_OWNER, one.renew(first));
-            assertEquals(Ownership.OTHER_OWNER, one.release(first));
+            assertEquals(
+                    Ownership.OTHER_OWNER, one.renew(first), "a renewal must compare the owner token in the store");
+            assertEquals(
+                    Ownership.OTHER_OWNER, one.release(first), "a release must compare the owner token in the store");
             assertHeld(two.release(second));
         }
     }

@@ -110,9 +110,7 @@ public abstract class InputRules extends RuleGroup {
         prepare(backend, names, environment().variant().freeLock());
 
         long start = time().nanos();
-        List<LockRequest> held = names.stream()
-                .map(name -> acquire(backend, name, TestTime.LONG_TTL))
-                .toList();
+        List<LockRequest> held = SimilarNames.acquireAll(this, backend, names);
 
         for (String name : names) {
             LockRequest other = environment().request(name, TestTime.LONG_TTL);

@@ -4,6 +4,7 @@ package io.polylock.tck.internal.rules.lease;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -44,6 +45,9 @@ import org.opentest4j.AssertionFailedError;
 @ResourceLock(value = "io.polylock.tck.processes", target = ResourceLockTarget.CHILDREN)
 @ProcessRule
 public abstract class ProcessRules extends RuleGroup {
+
+    private static final String SETTINGS =
+            ": the expiry must not depend on the time zone, nor the name on the default locale or charset";
 
     private static final Duration TTL = TestTime.RENEWED_TTL;
 
@@ -244,12 +248,15 @@ public abstract class ProcessRules extends RuleGroup {
 
     private void assertSameLock(WorkerProcess holder, WorkerProcess other, LockBackend backend, String name) {
         assertGrantedTo(holder, name);
-        assertTrue(tryAcquire(other, name).isEmpty(), other + " got the lock of " + holder);
-        assertContended(backend.tryAcquire(environment().request(name, TestTime.LONG_TTL)))
+        assertTrue(tryAcquire(other, name).isEmpty(), other + " got the lock of " + holder + SETTINGS);
+        assertInstanceOf(
+                        Acquisition.Contended.class,
+                        backend.tryAcquire(environment().request(name, TestTime.LONG_TTL)),
+                        "this JVM got the lock of " + holder + SETTINGS)
                 .freeIn()
                 .ifPresent(left -> assertTrue(
                         left.compareTo(TestTime.LONG_TTL) <= 0,
-                        "the lock of " + holder + " has a remaining TTL of " + left));
+                        "the lock of " + holder + " has a remaining TTL of " + left + SETTINGS));
         holder.send(Command.RELEASE);
         assertEquals(ReleaseOutcome.RELEASED.name(), holder.answer(ANSWER_TIMEOUT));
 
@@ -310,7 +317,7 @@ public abstract class ProcessRules extends RuleGroup {
         assertTrue(
                 time().observe(start, ttl, () -> tryAcquire(worker.process(), name))
                         .isEmpty(),
-                worker + " got a lock that another owner holds");
+                worker + " got a lock that another owner holds: the expiry must use the clock of the store");
     }
 
     private void assertHolds(ShiftedWorker worker, LeaseReport lease, LockBackend backend) {

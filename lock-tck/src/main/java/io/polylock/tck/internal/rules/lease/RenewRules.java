@@ -152,7 +152,7 @@ public abstract class RenewRules extends RuleGroup {
         assertHeld(backend.renew(owner.withTtl(SHORT)));
 
         time().elapse(SHORT.multipliedBy(2));
-        assertContended(backend.tryAcquire(environment().request(owner.name().value(), TestTime.LONG_TTL)));
+        assertFalse(environment().isFree(backend, owner.name().value()), "a renewal has shortened the TTL of its lock");
         assertHeld(backend.release(owner));
     }
 
@@ -167,8 +167,10 @@ public abstract class RenewRules extends RuleGroup {
             assertHeldWithin(renewed, owner.ttl(), () -> backend.renew(owner));
             renewed = sent;
         }
-        time().eventually("the lock is free one TTL after its last renewal", TestTime.TIMEOUT, () -> environment()
-                .isFree(backend, owner.name().value()));
+        time().eventually(
+                        "the lock is free one TTL after its last renewal, which must replace the expiry and not add to it",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(backend, owner.name().value()));
     }
 
     @Test

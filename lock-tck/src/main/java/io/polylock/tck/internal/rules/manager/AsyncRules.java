@@ -111,7 +111,8 @@ public abstract class AsyncRules extends WaitingRuleGroup {
         }
         List<Integer> requests = requests(queues);
         waitForPolls(queues.get(0).backend);
-        assertEquals(requests, requests(queues), "requests after the wait was ended");
+        // On a busy machine, a request that began before the end of the wait may reach the backend only now.
+        time().assertInTime(requests.equals(requests(queues)), "a request was sent after its wait had ended");
         queues.forEach(queue -> assertTrue(environment().isFree(other, queue.name)));
     }
 

@@ -231,8 +231,7 @@ public abstract class WaitRules extends WaitingRuleGroup {
         }
         waitForPolls(queue.backend);
         int requests = queue.backend.acquireRequests();
-        // Pauses double up to 1 s until the manager has a subscription. This is also the only limit on a flood of
-        // signals.
+        // Pauses double up to 1 s until the manager has a subscription. This also limits a flood of signals.
         assertTrue(requests <= 16, requests + " requests while the lock was held");
         int withSubscription = hasSignals ? requests - queue.backend.acquiresBeforeSubscription : 0;
         int polls = withSubscription - queue.backend.signals.get();
