@@ -285,7 +285,9 @@ public final class QuorumAcquire {
             Duration wait = times.get(Math.max(1, Math.min(times.size(), quorum.majority() - counting)) - 1);
             what += " (" + times.size() + " nodes are new or have lost their data, and count in "
                     + wait.plusMillis(999).toSeconds() + " s"
-                    + (counting == 0 ? "; if the quorum is new, 'polylock quorum init URL' ends this wait)" : ")");
+                    + (counting == 0
+                            ? "; if the quorum is new and no other client uses its servers, 'polylock quorum init URL' ends this wait)"
+                            : ")");
         }
         return quorum.unavailable(what, 0, votes.failures());
     }
