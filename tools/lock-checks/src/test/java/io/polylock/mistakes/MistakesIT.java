@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.mistakes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.polylock.servers.PostgresServer;
+import io.polylock.servers.PostgresServerOptions;
+import io.polylock.servers.RedisServer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The kit must reject each common mistake on a real store in every run, and must pass the correct designs. */
+@Tag("search")
+class MistakesIT {
+
+    private static final int RUNS = 10;
+
+    /** The rules mostly wait. */
+    private static final int AT_A_TIME = Integer.getInteger("polylock.mistakes.threads", 8);
+
+    private static RedisServer redis;
+    private static PostgresServer postgres;
+
+    private record Result(Design design, KitRun run) {
+
+        boolean namesTheMistake() {
+            return run.failedWith(design.hint);
+        }
+
+        @Override
+        public String toString() {
+            return design + ": " + run;
+        }
+    }
+
+    @BeforeAll
+    static void startServers() {
+        redis = RedisServer.start();
+        postgres = PostgresServer.start(PostgresServerOptions.DEFAULTS.with("max_connections=400"));
+        PostgresSession.createTable(Design.SQL_ONE_STATEMENT, postgres.port());
+    }
+
+    @AfterAll
+    static void stopServers() {
+        redis.close();
+        postgres.close();
+    }
+
+    @Test
+    void aUrlIsEnoughToFailEachMistakeInEveryRun() throws Exception {
+        List<Result> results = run(repeated(Design.mistakesForAUrl()), design -> byUrl(design, design.rule));
+
+        assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
+    }
+
+    @Test
+    void theHooksFailATableThatLosesItsRows() throws Exception {
+        List<Result> results =
+                run(repeated(List.of(Design.UNLOGGED_TABLE)), design -> new PlainHooks(design).run(design.rule));
+
+        assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
+    }
+
+    @Test
+    void theFirstFailureOfTheWholeKitNamesTheMistake() throws Exception {
+        List<Result> results = run(Design.mistakesForAUrl(), design -> byUrl(design, KitRun.ALL_RULES));
+
+        assertThat(results).filteredOn(result -> !result.namesTheMistake()).isEmpty();
+    }
+
+    @Test
+    void aFailureNamesTheMessageThatCameLate() {
+        assertThat(byUrl(Design.GET_THEN_DEL, "WAY-15").toString()).contains("message 2 (DEL) of a release");
+        assertThat(byUrl(Design.SETNX_THEN_PEXPIRE, "WAY-16").toString()).contains("message 2 (PEXPIRE) of an acquire");
+        assertThat(byUrl(Design.RELEASE_WITHOUT_FOR_UPDATE, "WAY-15").toString())
+                .contains("message 2 (DELETE) of a release");
+    }
+
+    @Test
+    void theRaceOfRenewalsIgnoresAWrongRelease() {
+        assertThat(byUrl(Design.GET_THEN_DEL, "REN-8").passed()).containsExactly("REN-8");
+        assertThat(byUrl(Design.DEL_WITHOUT_OWNER, "REN-8").passed()).containsExactly("REN-8");
+    }
+
+    @Test
+    void eachCorrectDesignPassesWithAUrl() throws Exception {
+        assertThat(run(Design.correct(), design -> byUrl(design, KitRun.ALL_RULES)))
+                .allSatisfy(result -> {
+                    assertThat(result.run().failure()).isEmpty();
+                    assertThat(result.run().passed()).contains("WAY-15", "WAY-16", "WAY-17", "FLT-7", "PRO-7");
+                });
+    }
+
+    @Test
+    void aBackendWithoutFencingPassesWithTheHooks() throws Exception {
+        List<Design> designs = List.of(Design.REDIS_SCRIPTS, Design.SQL_ONE_STATEMENT);
+
+        assertThat(run(designs, design -> new PlainHooks(design).run("(STO|WAY|FLT)-.*")))
+                .allSatisfy(result -> {
+                    assertThat(result.run().failure()).isEmpty();
+                    assertThat(result.run().passed()).contains("STO-2", "STO-8", "STO-9", "WAY-15");
+                });
+    }
+
+    private static KitRun byUrl(Design design, String rules) {
+        return KitRun.of(design.urlAt(design.store == Design.Store.REDIS ? redis.port() : postgres.port()), rules);
+    }
+
+    private static List<Design> repeated(List<Design> designs) {
+        return Collections.nCopies(RUNS, designs).stream().flatMap(List::stream).toList();
+    }
+
+    private static List<Result> run(List<Design> designs, Function<Design, KitRun> kit) throws Exception {
+        List<Callable<Result>> runs = designs.stream()
+                .<Callable<Result>>map(design -> () -> new Result(design, kit.apply(design)))
+                .toList();
+        ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME);
+        try {
+            List<Result> results = new ArrayList<>();
+            for (Future<Result> run : threads.invokeAll(runs, 15, TimeUnit.MINUTES)) {
+                results.add(run.get());
+            }
+            results.forEach(System.out::println);
+            return results;
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+}

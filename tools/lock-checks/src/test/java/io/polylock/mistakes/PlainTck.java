@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.mistakes;
+
+import io.polylock.spi.BackendUrl;
+import io.polylock.spi.LockBackend;
+import io.polylock.tck.FaultInjector;
+import io.polylock.tck.UrlTck;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The test harness for the URL of a {@link KitRun}. Its name does not end with IT, so that nothing else runs it. */
+class PlainTck extends UrlTck {
+
+    static final String URL_PARAMETER = "plain.url";
+
+    /** The hooks of the stores that have some, by URL. */
+    static final Map<String, FaultInjector> HOOKS = new ConcurrentHashMap<>();
+
+    /** Registers the factory for the worker processes alone, because other tests of this module list all backends. */
+    private static final Path SERVICES =
+            Path.of(System.getProperty("polylock.root"), "tools/lock-checks/src/test/resources/mistakes");
+
+    private String url = "";
+
+    @RegisterExtension
+    final BeforeEachCallback readUrl =
+            test -> url = test.getConfigurationParameter(URL_PARAMETER).orElseThrow();
+
+    @Override
+    protected String storeUrl() {
+        return url;
+    }
+
+    @Override
+    protected LockBackend open(String atAddress) {
+        return new PlainBackend.Factory().open(BackendUrl.parse(atAddress));
+    }
+
+    @Override
+    protected String classPath() {
+        return SERVICES + File.pathSeparator + super.classPath();
+    }
+
+    @Override
+    protected FaultInjector faults() {
+        return HOOKS.getOrDefault(url, FaultInjector.NONE);
+    }
+}
