@@ -47,20 +47,13 @@ abstract sealed class DatabaseFaults implements FaultInjector permits PostgresFa
     /** Moves the expiry of a lock, and returns the number of changed records. */
     abstract int shorten(LockName name, Duration by);
 
-    /** Returns foreign records that keep every backend from granting the lock. */
-    abstract List<Intervention> foreignLocks();
-
-    /** Returns the record of a free lock whose fencing token cannot grow. */
-    abstract Intervention usedUpToken();
-
-    /** Records that another program may write in place of a lock. A fencing token counts only if the backend has the feature. */
-    @Override
-    public List<Intervention> foreignValues() {
+    /** Adds a free record whose fencing token cannot grow, unless the backend has no tokens and may grant that lock. */
+    final List<Intervention> withUsedUpToken(List<Intervention> foreignLocks, Intervention usedUpToken) {
         try (LockBackend client = clients.open().apply(url)) {
-            return Stream.concat(
-                            foreignLocks().stream(),
-                            client.feature(Fencing.class).map(fencing -> usedUpToken()).stream())
-                    .toList();
+            return client.feature(Fencing.class).isPresent()
+                    ? Stream.concat(foreignLocks.stream(), Stream.of(usedUpToken))
+                            .toList()
+                    : foreignLocks;
         }
     }
 

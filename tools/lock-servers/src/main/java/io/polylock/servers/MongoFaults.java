@@ -125,22 +125,20 @@ public final class MongoFaults extends DatabaseFaults {
         return withLocks(locks -> (int) locks.updateOne(id(name), earlier).getModifiedCount());
     }
 
+    /** Documents that another program may write in place of a lock. */
     @Override
-    List<Intervention> foreignLocks() {
-        return List.of(
-                document("an expired lock of ShedLock", "{lockUntil: " + LONG_AGO + ", lockedBy: 'foreign'}"),
-                lock("an expiry that is a text", "'foreign'", 1, "'never'"),
-                lock("an expiry that is a number", "'foreign'", 1, "0"),
-                lock("an expiry that is null", "'foreign'", 1, "null"),
-                lock("an expiry that is an array of dates", "'foreign'", 1, "[" + LONG_AGO + "]"),
-                lock("a lock of another program", "'foreign'", 1, FAR_AHEAD),
-                lock("an owner that is a number", "7", 1, FAR_AHEAD),
-                lock("a negative fencing token", "'foreign'", -1, FAR_AHEAD));
-    }
-
-    @Override
-    Intervention usedUpToken() {
-        return lock("a free lock with the last fencing token below 2^53", "'foreign'", LAST_TOKEN, LONG_AGO);
+    public List<Intervention> foreignValues() {
+        return withUsedUpToken(
+                List.of(
+                        document("an expired lock of ShedLock", "{lockUntil: " + LONG_AGO + ", lockedBy: 'foreign'}"),
+                        lock("an expiry that is a text", "'foreign'", 1, "'never'"),
+                        lock("an expiry that is a number", "'foreign'", 1, "0"),
+                        lock("an expiry that is null", "'foreign'", 1, "null"),
+                        lock("an expiry that is an array of dates", "'foreign'", 1, "[" + LONG_AGO + "]"),
+                        lock("a lock of another program", "'foreign'", 1, FAR_AHEAD),
+                        lock("an owner that is a number", "7", 1, FAR_AHEAD),
+                        lock("a negative fencing token", "'foreign'", -1, FAR_AHEAD)),
+                lock("a free lock with the last fencing token below 2^53", "'foreign'", LAST_TOKEN, LONG_AGO));
     }
 
     @Override

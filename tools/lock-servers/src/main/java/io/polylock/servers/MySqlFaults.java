@@ -81,19 +81,17 @@ public final class MySqlFaults extends DatabaseFaults {
         return server.admin().update(AGE, by.toMillis(), bytes(name));
     }
 
+    /** Rows that another program may write in place of a lock. */
     @Override
-    List<Intervention> foreignLocks() {
-        return List.of(
-                row("a row that never expires", "foreign", 1, Long.toString(Long.MAX_VALUE)),
-                row("a row of another program", "foreign", 1, SOON),
-                row("a row with an empty owner", "", 1, SOON),
-                row("a row with a negative fencing token", "foreign", -1, SOON),
-                row("a row with the last fencing token below 2^53", "foreign", LAST_TOKEN, SOON));
-    }
-
-    @Override
-    Intervention usedUpToken() {
-        return row("a free row with the last fencing token below 2^53", "foreign", LAST_TOKEN, "0");
+    public List<Intervention> foreignValues() {
+        return withUsedUpToken(
+                List.of(
+                        row("a row that never expires", "foreign", 1, Long.toString(Long.MAX_VALUE)),
+                        row("a row of another program", "foreign", 1, SOON),
+                        row("a row with an empty owner", "", 1, SOON),
+                        row("a row with a negative fencing token", "foreign", -1, SOON),
+                        row("a row with the last fencing token below 2^53", "foreign", LAST_TOKEN, SOON)),
+                row("a free row with the last fencing token below 2^53", "foreign", LAST_TOKEN, "0"));
     }
 
     @Override

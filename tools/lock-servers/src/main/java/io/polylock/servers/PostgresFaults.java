@@ -91,19 +91,17 @@ public final class PostgresFaults extends DatabaseFaults {
         return server.admin().update(AGE, by.toMillis(), name.value());
     }
 
+    /** Rows that another program may write in place of a lock. */
     @Override
-    List<Intervention> foreignLocks() {
-        return List.of(
-                row("a row that never expires", "'foreign'", "1", "'infinity'"),
-                row("a row of another program", "'foreign'", "1", SOON),
-                row("a row with an empty owner", "''", "1", SOON),
-                row("a row with a negative fencing token", "'foreign'", "-1", SOON),
-                row("a row with a fencing token beyond 2^53", "'foreign'", "9223372036854775807", SOON));
-    }
-
-    @Override
-    Intervention usedUpToken() {
-        return row("a free row with a fencing token beyond 2^53", "NULL", "9223372036854775807", "now()");
+    public List<Intervention> foreignValues() {
+        return withUsedUpToken(
+                List.of(
+                        row("a row that never expires", "'foreign'", "1", "'infinity'"),
+                        row("a row of another program", "'foreign'", "1", SOON),
+                        row("a row with an empty owner", "''", "1", SOON),
+                        row("a row with a negative fencing token", "'foreign'", "-1", SOON),
+                        row("a row with a fencing token beyond 2^53", "'foreign'", "9223372036854775807", SOON)),
+                row("a free row with a fencing token beyond 2^53", "NULL", "9223372036854775807", "now()"));
     }
 
     @Override
