@@ -263,7 +263,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(4)
+    @Order(5)
     @DisplayName("Releasing")
     class Releasing extends ReleaseRules {
         @Override
@@ -273,7 +273,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(5)
+    @Order(6)
     @DisplayName("Renewing")
     class Renewing extends RenewRules {
         @Override
@@ -328,7 +328,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(7)
+    @Order(8)
     @DisplayName("Connection faults")
     class ConnectionFaults extends ConnectionFaultRules {
         @Override
@@ -338,7 +338,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(8)
+    @Order(4)
     @DisplayName("Requests in several messages")
     class SeveralMessages extends MessageRules {
         @Override
@@ -494,7 +494,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(6)
+    @Order(7)
     @DisplayName("Input")
     class Input extends InputRules {
         @Override

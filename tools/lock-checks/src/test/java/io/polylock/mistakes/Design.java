@@ -75,11 +75,11 @@ enum Design {
     INSERT_THEN_SET_THE_EXPIRY(Store.POSTGRESQL, "WAY-16", "must also store the expiry"),
 
     // failures
-    ERROR_IS_A_GRANT(Store.REDIS, "WAY-1", "must throw"),
-    ERROR_IS_CONTENDED(Store.REDIS, "WAY-1", "must throw"),
-    SQL_ERROR_IS_CONTENDED(Store.POSTGRESQL, "WAY-1", "must throw"),
-    ERROR_IS_RELEASED(Store.REDIS, "WAY-3", "must throw"),
-    ERROR_IS_RENEWED(Store.REDIS, "WAY-6", "must throw"),
+    ERROR_IS_A_GRANT(Store.REDIS, "WAY-1", "throw"),
+    ERROR_IS_CONTENDED(Store.REDIS, "WAY-1", "throw"),
+    SQL_ERROR_IS_CONTENDED(Store.POSTGRESQL, "WAY-1", "throw"),
+    ERROR_IS_RELEASED(Store.REDIS, "WAY-3", "throw"),
+    ERROR_IS_RENEWED(Store.REDIS, "WAY-6", "throw"),
     EVERY_ERROR_IS_NOT_APPLIED(Store.REDIS, "WAY-1", "NOT_APPLIED"),
     SILENT_RETRY(Store.REDIS, "WAY-1", "nor retry"),
     NO_SOCKET_TIMEOUT(Store.POSTGRESQL, "WAY-1", "must follow answerWithin"),

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -183,6 +184,7 @@ public abstract class MessageRules extends RuleGroup {
     @Test
     @UsesFaults
     @OnEveryFreeLock
+    @Order(1)
     @DisplayName("WAY-16 MUST let the lock expire if its client dies between two messages of an acquire request")
     void way16_theLockOfADeadClientExpires() {
         LockBackend other = environment().backend();

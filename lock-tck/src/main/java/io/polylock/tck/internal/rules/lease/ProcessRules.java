@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -229,6 +230,7 @@ public abstract class ProcessRules extends RuleGroup {
     }
 
     @Test
+    @Order(1)
     @DisplayName(
             "PRO-6 MUST NOT let the time zone, locale or default charset of a process change the name, the TTL or the order of the fencing tokens of a lock")
     void pro6_regionalSettingsChangeNothing() {
