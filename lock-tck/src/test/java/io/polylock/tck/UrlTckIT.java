@@ -84,8 +84,10 @@ class UrlTckIT {
                 .containsExactly(
                         "Polylock test kit on UrlTckIT$OnlyAUrl: 2 passed, 0 failed, 2 not verified, 1 about absent features",
                         "  absent features: ReleaseSignals",
-                        "  not verified without killing the store [FaultInjector.kill]: STO-1",
-                        "  not verified without restarting the store without data [FaultInjector.restartEmpty]: STO-3");
+                        "  not verified: STO-1",
+                        "    missing: killing the store [FaultInjector.kill]",
+                        "  not verified: STO-3",
+                        "    missing: restarting the store without data [FaultInjector.restartEmpty]");
     }
 
     @Test
@@ -100,7 +102,8 @@ class UrlTckIT {
     void theSummaryAsksForThePort() {
         assertThat(summaryOf(WithoutAPort.class, "WAY-17", "WAY-3"))
                 .contains(
-                        "  not verified without the URL of a single server, with its host and port [storeUrl()]: WAY-3, WAY-17");
+                        "  not verified: WAY-3, WAY-17",
+                        "    missing: the URL of a single server, with its host and port [storeUrl()]");
     }
 
     @Test

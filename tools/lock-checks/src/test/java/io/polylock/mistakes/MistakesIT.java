@@ -88,9 +88,11 @@ class MistakesIT {
     }
 
     @Test
-    void theRaceOfRenewalsIgnoresAWrongRelease() {
-        assertThat(byUrl(Design.GET_THEN_DEL, "REN-8").passed()).containsExactly("REN-8");
-        assertThat(byUrl(Design.DEL_WITHOUT_OWNER, "REN-8").passed()).containsExactly("REN-8");
+    void theRaceOfRenewalsIgnoresAWrongRelease() throws Exception {
+        List<Design> designs = List.of(Design.GET_THEN_DEL, Design.DEL_WITHOUT_OWNER, Design.WATCH_AFTER_GET);
+
+        assertThat(run(designs, design -> byUrl(design, "REN-8")))
+                .allSatisfy(result -> assertThat(result.run().passed()).containsExactly("REN-8"));
     }
 
     @Test

@@ -102,7 +102,7 @@ public final class RunSummary implements BeforeAllCallback, TestWatcher, AfterAl
             text.append("  absent features: " + String.join(", ", byAbsentFeature.keySet()) + "\n");
         }
         unverifiedByNeed.forEach((need, rules) ->
-                text.append("  not verified without " + need + ": " + String.join(", ", rules) + "\n"));
+                text.append("  not verified: " + String.join(", ", rules) + "\n    missing: " + need + "\n"));
         return text.toString();
     }
 

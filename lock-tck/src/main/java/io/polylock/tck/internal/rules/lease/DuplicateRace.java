@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.internal.rules.lease;
 
+import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.WorkerThread;
-import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -19,7 +20,6 @@ final class DuplicateRace {
 
     private static final int ROUNDS = 60;
     private static final int COPIES = 6;
-    private static final Duration POLL_INTERVAL = Duration.ofNanos(50_000);
 
     private final RuleGroup rule;
     private final LockBackend holder;
@@ -41,19 +41,30 @@ final class DuplicateRace {
         for (int round = 0; round < ROUNDS; round++) {
             LockRequest late = rule.environment().request(rule.environment().newLockName(), TestTime.LONG_TTL);
             rule.grantWithinTtl(holder, late);
+            CompletableFuture<LockRequest> start = new CompletableFuture<>();
             List<WorkerThread<LockRequest>> copies = Stream.generate(
                             () -> rule.threads().start(() -> {
-                                copy.accept(late);
+                                copy.accept(rule.threads().join(start, TestTime.TIMEOUT));
                                 return late;
                             }))
                     .limit(COPIES)
                     .toList();
+            LockRequest successor = rule.environment().request(late.name().value(), TestTime.LONG_TTL);
 
-            Object unused = RuleGroup.ownershipIfAnswered(() -> other.release(late));
-            LockRequest successor = rule.acquireWhenFree(other, late.name().value(), TestTime.LONG_TTL, POLL_INTERVAL);
+            start.complete(late);
+            release(late);
+            boolean granted = other.tryAcquire(successor) instanceof Acquisition.Granted;
 
             copies.forEach(thread -> rule.threads().join(thread, TestTime.TIMEOUT));
-            check.accept(successor);
+            if (granted) {
+                check.accept(successor);
+            } else {
+                release(late); // the first release may have lost a conflict with the copies
+            }
         }
+    }
+
+    private void release(LockRequest late) {
+        Object unused = RuleGroup.ownershipIfAnswered(() -> other.release(late));
     }
 }
