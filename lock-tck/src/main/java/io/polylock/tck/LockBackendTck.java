@@ -216,6 +216,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
+    @Order(9)
     @DisplayName("Mutual exclusion")
     class MutualExclusion extends ExclusionRules {
         @Override
@@ -243,7 +244,7 @@ public abstract class LockBackendTck {
     }
 
     @Nested
-    @Order(9) // these rules take longest, and run one at a time
+    @Order(10) // these rules take longest, and run one at a time
     @DisplayName("Processes")
     class Processes extends ProcessRules {
         @Override

@@ -85,8 +85,8 @@ final class SessionPool {
         }
         try {
             Session session = design.store == Design.Store.REDIS
-                    ? new RedisSession(design, port, deadline.remainingMillis())
-                    : new PostgresSession(design, port, deadline.remainingMillis());
+                    ? new RedisSession(design, port, leftMillis(deadline))
+                    : new PostgresSession(design, port, leftMillis(deadline));
             session.begin(timeoutMillis(deadline));
             return session;
         } catch (Exception failure) {
@@ -98,8 +98,13 @@ final class SessionPool {
         return switch (design) {
             case NO_SOCKET_TIMEOUT -> 0;
             case FIXED_SOCKET_TIMEOUT -> 5_000;
-            default -> deadline.remainingMillis();
+            default -> leftMillis(deadline);
         };
+    }
+
+    /** At least 1, because 0 turns the timeout of a socket off. */
+    private static int leftMillis(Deadline deadline) {
+        return Math.max(1, deadline.remainingMillis());
     }
 
     private void closeIdle() {

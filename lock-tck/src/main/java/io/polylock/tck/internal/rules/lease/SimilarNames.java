@@ -18,6 +18,9 @@ final class SimilarNames {
     /** The longest name that a message shows. */
     private static final int LONGEST_SHOWN = 60;
 
+    private static final String CUT_EARLIER =
+            "a new lock with a long name is not granted: if the backend or the store cuts names, an earlier run may hold it";
+
     private SimilarNames() {}
 
     static List<LockRequest> acquireAll(RuleGroup rule, LockBackend backend, List<String> names) {
@@ -32,7 +35,10 @@ final class SimilarNames {
                         .findFirst()
                         .map(holder ->
                                 new AssertionFailedError(describe(holder.name().value(), name)))
-                        .orElse(notGranted);
+                        .orElse(
+                                name.length() > LONGEST_SHOWN
+                                        ? new AssertionFailedError(CUT_EARLIER, notGranted)
+                                        : notGranted);
             }
         }
         return held;
