@@ -19,20 +19,20 @@ final class DelayedRequest {
 
     private final RuleGroup rule;
     private final Way connection;
-    private final Operation operation;
+    private final RequestKind kind;
     private final int number;
     private final HeldMessage message;
     private final WorkerThread<Object> sender;
 
-    private DelayedRequest(RuleGroup rule, Way connection, Operation operation, LockRequest request, int number) {
+    private DelayedRequest(RuleGroup rule, Way connection, RequestKind kind, LockRequest request, int number) {
         this.rule = rule;
         this.connection = connection;
-        this.operation = operation;
+        this.kind = kind;
         this.number = number;
         this.message = connection.holdMessage(number);
         this.sender = rule.threads().start(() -> {
             try {
-                return operation.send(connection.backend(), request);
+                return kind.send(connection.backend(), request);
             } catch (LockBackendException failure) {
                 return failure;
             }
@@ -41,12 +41,12 @@ final class DelayedRequest {
 
     /** Sends a request, and waits until its message with this number is held. Empty if the request has ended with fewer messages. */
     static Optional<DelayedRequest> send(
-            RuleGroup rule, Way connection, Operation operation, LockRequest request, int number) {
+            RuleGroup rule, Way connection, RequestKind kind, LockRequest request, int number) {
         long sent = rule.time().nanos();
-        DelayedRequest delayed = new DelayedRequest(rule, connection, operation, request, number);
+        DelayedRequest delayed = new DelayedRequest(rule, connection, kind, request, number);
         rule.time()
                 .eventually(
-                        operation + " is sent",
+                        kind + " is sent",
                         TestTime.TIMEOUT.multipliedBy(2),
                         () -> delayed.message.isSent() || delayed.hasEnded());
         if (delayed.message.isSent()) {
@@ -88,6 +88,6 @@ final class DelayedRequest {
     @Override
     public String toString() {
         return "message " + number
-                + message.command().map(word -> " (" + word + ")").orElse("") + " of " + operation;
+                + message.command().map(word -> " (" + word + ")").orElse("") + " of " + kind;
     }
 }

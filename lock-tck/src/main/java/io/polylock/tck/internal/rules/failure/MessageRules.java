@@ -65,21 +65,21 @@ public abstract class MessageRules extends RuleGroup {
         FreeLock state = environment().variant().freeLock();
         List<Successor> successors = new ArrayList<>();
 
-        for (Operation operation : state == FreeLock.NEW ? List.of(Operation.ACQUIRE) : List.of(Operation.values())) {
+        for (RequestKind kind : state == FreeLock.NEW ? List.of(RequestKind.ACQUIRE) : List.of(RequestKind.values())) {
             forEachMessage(1, number -> {
                 Duration ttl = state == FreeLock.EXPIRED ? time().ttl() : TestTime.LONGER_TTL;
-                String name = operation == Operation.ACQUIRE
+                String name = kind == RequestKind.ACQUIRE
                         ? freeLock(other)
                         : environment().newLockName();
                 long start = time().nanos();
                 LockRequest late =
-                        switch (operation) {
+                        switch (kind) {
                             case ACQUIRE -> environment().request(name, ttl);
                             case RELEASE -> acquire(other, name, ttl).withTtl(time().ttl());
                             case RENEWAL, REPEATED_ACQUIRE ->
                                 acquire(other, name, ttl).withTtl(TestTime.LONGER_TTL);
                         };
-                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, operation, late, number);
+                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, kind, late, number);
                 if (delayed.isEmpty()) {
                     time().requireWithin(start, ttl); // a request for an expired lock may end early
                     return false;
@@ -193,7 +193,8 @@ public abstract class MessageRules extends RuleGroup {
             LockRequest request =
                     environment().request(freeLock(other), time().ttl()).withAnswerWithin(time().ttl());
             long start = time().nanos();
-            Optional<DelayedRequest> dying = DelayedRequest.send(this, connection, Operation.ACQUIRE, request, number);
+            Optional<DelayedRequest> dying =
+                    DelayedRequest.send(this, connection, RequestKind.ACQUIRE, request, number);
             if (dying.isEmpty()) {
                 time().requireWithin(start, request.ttl());
                 return false;
@@ -218,18 +219,18 @@ public abstract class MessageRules extends RuleGroup {
     void way17_aBrokenConnectionGivesNoFalseResult() {
         Way connection = environment().faultyConnection();
         LockBackend other = environment().backend();
-        for (Operation operation : List.of(Operation.ACQUIRE, Operation.RENEWAL, Operation.RELEASE)) {
+        for (RequestKind kind : List.of(RequestKind.ACQUIRE, RequestKind.RENEWAL, RequestKind.RELEASE)) {
             forEachMessage(1, number -> {
                 environment().awaitAnswer(connection.backend());
                 String name = environment().newLockName();
-                Duration ttl = operation == Operation.RENEWAL ? time().renewedTtl() : TestTime.LONG_TTL;
+                Duration ttl = kind == RequestKind.RENEWAL ? time().renewedTtl() : TestTime.LONG_TTL;
                 long start = time().nanos();
-                LockRequest request = (operation == Operation.ACQUIRE
+                LockRequest request = (kind == RequestKind.ACQUIRE
                                 ? environment().request(name, ttl)
                                 : acquire(other, name, ttl))
                         .withTtl(TestTime.LONG_TTL)
                         .withAnswerWithin(time().ttl());
-                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, operation, request, number);
+                Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, kind, request, number);
                 if (delayed.isEmpty()) {
                     time().requireWithin(start, ttl);
                     return false;
@@ -244,7 +245,7 @@ public abstract class MessageRules extends RuleGroup {
                     if (failure.outcome() == Outcome.NOT_APPLIED) {
                         delayed.get().deliver();
                         assertFalse(
-                                isApplied(operation, name, other),
+                                isApplied(kind, name, other),
                                 broke + ", and the request took effect although its outcome was NOT_APPLIED:"
                                         + " after a write was sent, the outcome is UNKNOWN");
                     }
@@ -252,10 +253,10 @@ public abstract class MessageRules extends RuleGroup {
                 } else if (result == Ownership.HELD || result instanceof Acquisition.Granted) {
                     connection.cut();
                     assertTrue(
-                            isApplied(operation, name, other),
+                            isApplied(kind, name, other),
                             broke + ", and the answer was " + result
                                     + " although the request had no effect: a failure must be thrown");
-                } else if (operation == Operation.RELEASE
+                } else if (kind == RequestKind.RELEASE
                         && other.feature(ResendingClient.class).isPresent()) {
                     connection.letGo(); // the copy of a release finds the lock free
                 } else {
@@ -267,10 +268,10 @@ public abstract class MessageRules extends RuleGroup {
         }
     }
 
-    private boolean isApplied(Operation operation, String name, LockBackend other) {
-        if (operation == Operation.RENEWAL) {
+    private boolean isApplied(RequestKind kind, String name, LockBackend other) {
+        if (kind == RequestKind.RENEWAL) {
             time().elapse(time().renewedTtl().plus(time().ttl()));
         }
-        return environment().isFree(other, name) == (operation == Operation.RELEASE);
+        return environment().isFree(other, name) == (kind == RequestKind.RELEASE);
     }
 }

@@ -5,7 +5,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 
 /** The operations whose messages the rules delay. */
-enum Operation {
+enum RequestKind {
     RELEASE("a release"),
     RENEWAL("a renewal"),
     REPEATED_ACQUIRE("a repeated acquire request"),
@@ -13,7 +13,7 @@ enum Operation {
 
     private final String description;
 
-    Operation(String description) {
+    RequestKind(String description) {
         this.description = description;
     }
 
