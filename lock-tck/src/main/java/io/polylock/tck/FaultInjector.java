@@ -166,7 +166,7 @@ public interface FaultInjector {
 
         /**
          * As {@link #holdNextRequest}, for one message of an operation that may need several round trips. {@link #letGo} delivers the
-         * message, and {@link #cut} and {@link #close} drop it.
+         * message, and {@link #cut} and {@link #close} drop it. A second call delivers it too, and counts the messages that follow it.
          *
          * @param number 1 for the next request, 2 for the message after it, and so on. A later message counts if it concerns a lock, or
          *     if it follows on the connection of one that has counted, as a commit does

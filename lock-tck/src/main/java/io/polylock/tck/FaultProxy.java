@@ -148,10 +148,13 @@ public final class FaultProxy implements AutoCloseable {
         pendingFaults.add(Fault.HOLD_REQUEST);
     }
 
-    /** See {@link FaultInjector.Way#holdMessage}. */
-    FaultInjector.HeldMessage holdMessage(int number) {
+    /** Holds one message of the next operation, as {@link FaultInjector.Way#holdMessage} describes. */
+    public FaultInjector.HeldMessage holdMessage(int number) {
         MessageHold hold = new MessageHold(number);
+        List<ProxyConnection> holding =
+                messageHold.flatMap(MessageHold::connection).stream().toList();
         messageHold = Optional.of(hold);
+        holding.forEach(each -> quietly(each::deliverHeld));
         return hold;
     }
 

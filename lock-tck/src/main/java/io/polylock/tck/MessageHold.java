@@ -56,6 +56,11 @@ final class MessageHold implements FaultInjector.HeldMessage {
         return true;
     }
 
+    /** Empty until the message is held. */
+    Optional<ProxyConnection> connection() {
+        return holding;
+    }
+
     @Override
     public boolean isSent() {
         return holding.isPresent();

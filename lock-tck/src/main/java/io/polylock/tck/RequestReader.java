@@ -13,7 +13,7 @@ public interface RequestReader {
     enum Kind {
         /** A request that concerns a lock. If an operation reads before it writes, the read may have either kind. */
         WORK,
-        /** A request that opens the connection, keeps it alive, subscribes to release signals, or reads before a write. */
+        /** A request that opens the connection, keeps it alive, or subscribes to release signals. */
         UPKEEP,
         /** The end of the connection. */
         END

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.LockBackendException;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.internal.harness.HarnessCapability;
@@ -57,12 +56,13 @@ public abstract class UrlTck extends LockBackendTck {
         return open(storeUrl());
     }
 
-    /** Opens the URL with a closed port of this machine in place of the server. */
+    /** Opens the URL with a closed port of this machine in place of the server. Empty if the backend fails to open then. */
     @Override
     protected Optional<LockBackend> createUnreachableBackend() {
+        String unreachable = address().urlAt(CLOSED_PORT);
         try {
-            return Optional.of(open(address().urlAt(CLOSED_PORT)));
-        } catch (LockBackendException connectsWhenOpened) {
+            return Optional.of(open(unreachable));
+        } catch (RuntimeException connectsWhenOpened) {
             return Optional.empty();
         }
     }

@@ -190,9 +190,16 @@ final class SimulatedConnection {
         next = fault;
     }
 
-    private synchronized FaultInjector.HeldMessage holdMessage(int number) {
-        messageHold = Optional.of(new SimulatedHold(number));
-        return messageHold.get();
+    private FaultInjector.HeldMessage holdMessage(int number) {
+        SimulatedHold hold = new SimulatedHold(number);
+        List<Runnable> earlier;
+        synchronized (this) {
+            earlier = List.copyOf(heldDeliveries);
+            heldDeliveries.clear();
+            messageHold = Optional.of(hold);
+        }
+        earlier.forEach(Runnable::run);
+        return hold;
     }
 
     private synchronized void dropHeldMessage() {

@@ -64,6 +64,17 @@ class UrlTckIT {
         }
     }
 
+    /** As a HikariCP pool does by default. */
+    static class ConnectsWhenOpened extends OnlyAUrl {
+        @Override
+        protected LockBackend open(String url) {
+            if (!url.equals(storeUrl())) {
+                throw new IllegalStateException("failed to initialize the pool");
+            }
+            return super.open(url);
+        }
+    }
+
     static class InMemory extends UrlTck {
         @Override
         protected String storeUrl() {
@@ -96,6 +107,11 @@ class UrlTckIT {
                 .singleElement()
                 .asString()
                 .contains(" 1 passed");
+    }
+
+    @Test
+    void aBackendThatConnectsWhenOpenedLeavesTheUnreachableStoreUnverified() {
+        assertThat(summaryOf(ConnectsWhenOpened.class, "FLT-7")).contains("  not verified: FLT-7");
     }
 
     @Test

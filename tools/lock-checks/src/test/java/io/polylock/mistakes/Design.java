@@ -69,6 +69,13 @@ enum Design {
     RELEASE_BY_THE_ID_OF_THE_ROW(Store.POSTGRESQL, "WAY-15", "the write itself must"),
     RENEWAL_FOR_UPDATE_IN_AUTOCOMMIT(Store.POSTGRESQL, "WAY-15", "the write itself must"),
 
+    SET_AFTER_THE_HOLDER_HAS_GONE(Store.REDIS, "WAY-15", "the write itself must"),
+    DEL_OF_A_KEY_WITHOUT_TTL(Store.REDIS, "WAY-15", "the write itself must"),
+
+    // fencing tokens
+    INCR_THEN_TAKE(Store.REDIS, "WAY-15", "must also create the token"),
+    TAKE_THEN_INCR(Store.REDIS, "WAY-15", "must also create the token"),
+
     // the owner and then the expiry
     SETNX_THEN_PEXPIRE(Store.REDIS, "WAY-16", "must also store the expiry"),
     SETNX_THEN_CHECKED_PEXPIRE(Store.REDIS, "WAY-16", "must also store the expiry"),

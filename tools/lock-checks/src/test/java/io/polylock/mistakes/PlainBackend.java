@@ -6,20 +6,24 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.mistakes.Session.Lock;
 import io.polylock.mistakes.SessionPool.Work;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.Fencing;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
-/** A backend of three methods without features. It has the mistakes that do not depend on the store. */
+/** A backend of three methods. It has the mistakes that do not depend on the store. */
 public final class PlainBackend implements LockBackend {
 
     /** Opens the URLs of {@link Design#urlAt}. */
@@ -136,6 +140,12 @@ public final class PlainBackend implements LockBackend {
         } finally {
             mutex.release();
         }
+    }
+
+    @Override
+    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
+        boolean hasTokens = design == Design.INCR_THEN_TAKE || design == Design.TAKE_THEN_INCR;
+        return BackendFeature.find(hasTokens ? List.of(new Fencing() {}) : List.of(), type);
     }
 
     @Override

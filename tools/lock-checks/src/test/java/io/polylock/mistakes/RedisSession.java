@@ -6,6 +6,7 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.Ownership;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import redis.clients.jedis.Jedis;
@@ -34,6 +35,13 @@ final class RedisSession implements Session {
             return 'HELD'
             """;
 
+    /** Draws one fencing token for each owner, so that a repeated request keeps its token. */
+    private static final String TOKEN =
+            """
+            redis.call('hsetnx', 'tokens', KEYS[1] .. ARGV[1], redis.call('incr', 'last-token'))
+            return tonumber(redis.call('hget', 'tokens', KEYS[1] .. ARGV[1]))
+            """;
+
     private static final String DELETE = IF_OWNER.formatted("'del', KEYS[1]");
     private static final String EXTEND = IF_OWNER.formatted("'pexpire', KEYS[1], ARGV[2], 'GT'");
     private static final String EXPIRE = IF_OWNER.formatted("'pexpire', KEYS[1], ARGV[2]");
@@ -46,6 +54,8 @@ final class RedisSession implements Session {
             redis.call(%s)
             return 'HELD'
             """;
+
+    private static final int MOST_ATTEMPTS = 10;
 
     private final Design design;
     private final int port;
@@ -103,6 +113,29 @@ final class RedisSession implements Session {
             }
             case SETNX_THEN_CHECKED_PEXPIRE -> setIfAbsent(lock) ? expireOrCleanUp(lock) : take(lock);
             case SETNX_AND_GETSET -> takeByTimestamp(lock);
+            case SET_AFTER_THE_HOLDER_HAS_GONE -> {
+                if (take(lock).equals(GRANTED)) {
+                    yield GRANTED;
+                }
+                if (redis.get(key) != null) {
+                    yield contended(lock);
+                }
+                redis.set(key, lock.owner(), expiring(lock));
+                yield GRANTED;
+            }
+            case DEL_OF_A_KEY_WITHOUT_TTL -> {
+                Acquisition first = take(lock);
+                if (first.equals(GRANTED) || redis.pttl(key) >= 0) {
+                    yield first;
+                }
+                redis.del(key);
+                yield take(lock);
+            }
+            case INCR_THEN_TAKE -> {
+                long token = tokenOf(lock);
+                yield take(lock) instanceof Acquisition.Contended held ? held : grantedWith(token);
+            }
+            case TAKE_THEN_INCR -> take(lock) instanceof Acquisition.Contended held ? held : grantedWith(tokenOf(lock));
             default -> take(lock);
         };
     }
@@ -145,6 +178,14 @@ final class RedisSession implements Session {
         };
     }
 
+    private long tokenOf(Lock lock) {
+        return (Long) eval(TOKEN, lock);
+    }
+
+    private static Acquisition grantedWith(long token) {
+        return new Acquisition.Granted(OptionalLong.of(token));
+    }
+
     private Acquisition take(Lock lock) {
         return eval(TAKE, lock) instanceof Long left ? Session.contendedFor(left) : GRANTED;
     }
@@ -180,7 +221,7 @@ final class RedisSession implements Session {
 
     /** Reads the owner, and writes if the key has not changed since. */
     private Ownership watching(Lock lock, Predicate<Ownership> allowsWrite, Consumer<Transaction> write) {
-        while (true) {
+        for (int attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
             redis.watch(lock.name());
             Ownership found = get(lock);
             if (!allowsWrite.test(found)) {
@@ -191,6 +232,7 @@ final class RedisSession implements Session {
                 return found;
             }
         }
+        throw new JedisDataException("each attempt had a conflict");
     }
 
     private boolean commit(Consumer<Transaction> write) {

@@ -68,7 +68,7 @@ public final class RunSummary implements BeforeAllCallback, TestWatcher, AfterAl
                     .orElse("");
             add(unverifiedByNeed, unverified.hook() + hook, test);
         } else {
-            add(unverifiedByNeed, "an assumption of the test harness", test);
+            add(unverifiedByNeed, "what the message of each skipped test names", test);
         }
     }
 

@@ -66,7 +66,7 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
     private Outcome assertUnanswered(Executable request) {
         Outcome outcome = assertEndsInTime(() -> assertThrows(LockBackendException.class, request, MUST_THROW))
                 .outcome();
-        assertNotEquals(Outcome.REFUSED, outcome, "a request got no answer, so trying again can help");
+        assertNotEquals(Outcome.REFUSED, outcome, "a request got no answer, so the outcome must not be REFUSED");
         return outcome;
     }
 

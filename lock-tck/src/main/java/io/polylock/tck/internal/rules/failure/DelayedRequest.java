@@ -2,11 +2,13 @@
 package io.polylock.tck.internal.rules.failure;
 
 import io.polylock.LockBackendException;
+import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.LockRequest;
 import io.polylock.tck.FaultInjector.HeldMessage;
 import io.polylock.tck.FaultInjector.Way;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.time.TestTime;
+import io.polylock.tck.internal.time.TooLateException;
 import io.polylock.tck.internal.time.WorkerThread;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,9 +22,9 @@ final class DelayedRequest {
     private final RuleGroup rule;
     private final Way connection;
     private final RequestKind kind;
-    private final int number;
-    private final HeldMessage message;
     private final WorkerThread<Object> sender;
+    private int number;
+    private HeldMessage message;
 
     private DelayedRequest(RuleGroup rule, Way connection, RequestKind kind, LockRequest request, int number) {
         this.rule = rule;
@@ -44,21 +46,35 @@ final class DelayedRequest {
             RuleGroup rule, Way connection, RequestKind kind, LockRequest request, int number) {
         long sent = rule.time().nanos();
         DelayedRequest delayed = new DelayedRequest(rule, connection, kind, request, number);
-        rule.time()
-                .eventually(
-                        kind + " is sent",
-                        TestTime.TIMEOUT.multipliedBy(2),
-                        () -> delayed.message.isSent() || delayed.hasEnded());
-        if (delayed.message.isSent()) {
+        if (delayed.awaitMessage()) {
             return Optional.of(delayed);
         }
-        connection.letGo();
         if (delayed.result() instanceof LockBackendException failure) {
+            if (failure.outcome() != Outcome.REFUSED && request.answerWithin().compareTo(TestTime.TIMEOUT) < 0) {
+                throw new TooLateException("a request with a short timeout failed: " + failure.getMessage());
+            }
             rule.time().requireNoTimeout(failure, sent, request.answerWithin());
             rule.time().requireNoTimeout(failure, sent, request.ttl());
             throw failure;
         }
         return Optional.empty();
+    }
+
+    /** Delivers the message, and holds the next one. Returns false if the request has ended instead. */
+    boolean holdNextMessage() {
+        number++;
+        message = connection.holdMessage(1);
+        return awaitMessage();
+    }
+
+    private boolean awaitMessage() {
+        rule.time()
+                .eventually(kind + " is sent", TestTime.TIMEOUT.multipliedBy(2), () -> message.isSent() || hasEnded());
+        boolean held = message.isSent();
+        if (!held) {
+            connection.letGo();
+        }
+        return held;
     }
 
     private boolean hasEnded() {

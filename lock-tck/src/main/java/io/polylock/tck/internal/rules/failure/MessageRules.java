@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.Fencing;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
@@ -43,8 +44,7 @@ public abstract class MessageRules extends RuleGroup {
     /** The time after which a successor counts as blocked by the delayed request. */
     private static final Duration BLOCKED_AFTER = TimeoutScale.stretch(Duration.ofMillis(500));
 
-    private static final String NOT_ATOMIC =
-            ": the write itself must check the owner and the expiry, because an earlier read may be outdated";
+    private static final String NOT_ATOMIC = ": the write itself must check the owner and the expiry";
 
     /** Runs a trial for each number, until it returns false because the request has no such message. */
     private static void forEachMessage(int first, IntPredicate trial) {
@@ -58,7 +58,7 @@ public abstract class MessageRules extends RuleGroup {
     @UsesFaults
     @OnEveryFreeLock
     @DisplayName(
-            "WAY-15 MUST NOT free, take, shorten or extend the lock of a successor, whichever message of a request was delayed on its way to the store")
+            "WAY-15 MUST NOT free, take, shorten or extend the lock of a successor, or give fencing tokens out of order, whichever message of a request was delayed on its way to the store")
     void way15_aLateMessageChangesNoLockOfASuccessor() {
         Way connection = environment().faultyConnection();
         LockBackend other = environment().backend();
@@ -88,11 +88,16 @@ public abstract class MessageRules extends RuleGroup {
                     time().elapse(ttl.plus(AFTER_EXPIRY));
                 }
                 overtake(delayed.get(), late, other).ifPresent(successors::add);
-                if (delayed.get().result() instanceof LockBackendException) {
-                    environment().awaitAnswer(connection.backend());
-                }
+                awaitEnd(delayed.get(), connection);
                 return true;
             });
+        }
+
+        if (state == FreeLock.RELEASED) {
+            forEachMessage(2, number -> overtakeAfterContention(connection, other, number, successors));
+        }
+        if (state == FreeLock.NEW && other.feature(Fencing.class).isPresent()) {
+            forEachMessage(1, number -> assertLateGrantHasALargerToken(connection, other, number));
         }
 
         time().elapse(time().ttl().plus(AFTER_EXPIRY)); // ends a lock that a late message has shortened
@@ -101,13 +106,73 @@ public abstract class MessageRules extends RuleGroup {
         }
     }
 
+    /** An acquire request finds the lock held, then finds it free in the message with this number, and its next message is late. */
+    private boolean overtakeAfterContention(Way connection, LockBackend other, int number, List<Successor> successors) {
+        LockRequest holder = acquire(other, environment().newLockName(), TestTime.LONG_TTL);
+        LockRequest late = environment().request(holder.name().value(), TestTime.LONGER_TTL);
+        Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, RequestKind.ACQUIRE, late, number);
+        delayed.ifPresent(contender -> {
+            WorkerThread<?> release = threads().start(() -> ownershipIfAnswered(() -> other.release(holder)));
+            if (isBlocked(release)) {
+                contender.deliver();
+            } else if (contender.holdNextMessage()) {
+                overtake(contender, late, other).ifPresent(successors::add);
+            }
+            threads().join(release, TestTime.TIMEOUT.multipliedBy(2));
+            awaitEnd(contender, connection);
+        });
+        return delayed.isPresent();
+    }
+
+    /** Another owner takes and releases the lock while the message with this number is on its way. */
+    private boolean assertLateGrantHasALargerToken(Way connection, LockBackend other, int number) {
+        LockRequest late = environment().request(environment().newLockName(), TestTime.LONGER_TTL);
+        LockRequest next = environment().request(late.name().value(), TestTime.LONG_TTL);
+        Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, RequestKind.ACQUIRE, late, number);
+        delayed.ifPresent(overtaken -> {
+            WorkerThread<Optional<Acquisition.Granted>> rival = threads().start(() -> {
+                Optional<Acquisition.Granted> grant = grantIfAnswered(other, next);
+                Object unused = ownershipIfAnswered(() -> other.release(next));
+                return grant;
+            });
+            Object unused = isBlocked(rival);
+            overtaken.deliver();
+            Optional<Acquisition.Granted> earlier = threads().join(rival, TestTime.TIMEOUT.multipliedBy(2));
+            if (earlier.isPresent() && overtaken.result() instanceof Acquisition.Granted later) {
+                assertInOrder(earlier.get(), later, overtaken);
+            }
+            awaitEnd(overtaken, connection);
+        });
+        return delayed.isPresent();
+    }
+
+    private static void assertInOrder(Acquisition.Granted earlier, Acquisition.Granted later, DelayedRequest delayed) {
+        earlier.fencingToken()
+                .ifPresent(token -> assertTrue(
+                        token < later.fencingToken().orElseThrow(),
+                        delayed + " arrived late, and the later holder has no larger fencing token:"
+                                + " the write that grants the lock must also create the token"));
+    }
+
+    /** Waits until the client answers again, if the delayed request has failed. */
+    private void awaitEnd(DelayedRequest delayed, Way connection) {
+        if (delayed.result() instanceof LockBackendException) {
+            environment().awaitAnswer(connection.backend());
+        }
+    }
+
     /**
      * The next holder of a lock.
      *
      * @param sentNanos the start of its TTL at the earliest
-     * @param afterHolder false if the store has answered that the owner of the delayed request did not hold the lock
+     * @param afterHolder true if the owner of the delayed request may have held the lock before the successor
      */
-    private record Successor(DelayedRequest overtaken, LockRequest request, long sentNanos, boolean afterHolder) {}
+    private record Successor(
+            DelayedRequest overtaken,
+            LockRequest request,
+            Acquisition.Granted grant,
+            long sentNanos,
+            boolean afterHolder) {}
 
     /** Passes the lock to a successor, and then delivers the message. Empty if the delayed request has kept the successor out. */
     private Optional<Successor> overtake(DelayedRequest delayed, LockRequest late, LockBackend other) {
@@ -136,15 +201,13 @@ public abstract class MessageRules extends RuleGroup {
             boolean afterHolder =
                     environment().variant().freeLock() == FreeLock.EXPIRED || other.release(late) == Ownership.HELD;
             long sent = time().nanos();
-            return other.tryAcquire(next) instanceof Acquisition.Granted
-                    ? Optional.of(new Successor(delayed, next, sent, afterHolder))
-                    : Optional.empty();
+            return grantIfAnswered(other, next).map(grant -> new Successor(delayed, next, grant, sent, afterHolder));
         } catch (LockBackendException blocked) {
-            return Optional.empty(); // a store may limit the wait for a locked row
+            return Optional.empty();
         }
     }
 
-    /** Waits for a thread. The time for which the JVM stood still does not count. */
+    /** Waits for a thread, and longer if the JVM stood still meanwhile, because a slow thread must not count as blocked. */
     private boolean isBlocked(WorkerThread<?> rival) {
         Duration stalledBefore = time().stalled();
         return !time().within(BLOCKED_AFTER, rival.result()::isDone)
@@ -155,13 +218,15 @@ public abstract class MessageRules extends RuleGroup {
     private void assertHoldsAlone(Successor successor, LockBackend other) {
         LockRequest request = successor.request();
         String late = successor.overtaken() + " arrived late";
-        boolean granted = successor.overtaken().result() instanceof Acquisition.Granted;
         boolean free = time().observe(successor.sentNanos(), request.ttl(), () -> environment()
                 .isFree(other, request.name().value()));
         assertFalse(free, late + " and freed the lock of the successor" + NOT_ATOMIC);
-        assertFalse(
-                granted && !successor.afterHolder(),
-                late + ", and the answer was granted although a successor holds the lock" + NOT_ATOMIC);
+        if (successor.overtaken().result() instanceof Acquisition.Granted grant) {
+            assertTrue(
+                    successor.afterHolder(),
+                    late + ", and the answer was granted although a successor holds the lock" + NOT_ATOMIC);
+            assertInOrder(grant, successor.grant(), successor.overtaken());
+        }
     }
 
     private void assertKeepsItsTtl(Successor successor, LockBackend other) {
@@ -200,7 +265,7 @@ public abstract class MessageRules extends RuleGroup {
                 return false;
             }
 
-            connection.close(); // after a mere cut the client could clean up
+            connection.close(); // also refuses new connections, on which the client could release the lock
 
             dying.get().result();
             assertFreeAfterTtl(
@@ -215,7 +280,7 @@ public abstract class MessageRules extends RuleGroup {
     @Test
     @UsesFaults
     @DisplayName(
-            "WAY-17 MUST report a request as unknown if its connection broke at any of its messages, unless another outcome or an answer is true")
+            "WAY-17 MUST NOT report a false answer or a false outcome, at whichever message of a request its connection broke")
     void way17_aBrokenConnectionGivesNoFalseResult() {
         Way connection = environment().faultyConnection();
         LockBackend other = environment().backend();
@@ -241,7 +306,7 @@ public abstract class MessageRules extends RuleGroup {
                 String broke = "the connection broke at " + delayed.get();
                 Object result = delayed.get().result();
                 if (result instanceof LockBackendException failure) {
-                    assertNotEquals(Outcome.REFUSED, failure.outcome(), broke + ", so trying again can help");
+                    assertNotEquals(Outcome.REFUSED, failure.outcome(), broke + ", so the outcome must not be REFUSED");
                     if (failure.outcome() == Outcome.NOT_APPLIED) {
                         delayed.get().deliver();
                         assertFalse(
@@ -261,7 +326,8 @@ public abstract class MessageRules extends RuleGroup {
                     connection.letGo(); // the copy of a release finds the lock free
                 } else {
                     time().requireWithin(start, ttl);
-                    fail(broke + ", and the answer was " + result + ": a failure must be thrown, and not repeated");
+                    fail(broke + ", and the answer was " + result
+                            + ": the backend must throw, and must not send the request again");
                 }
                 return true;
             });

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck.internal.rules.lease;
 
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.tck.internal.fixture.RuleGroup;
@@ -53,7 +52,7 @@ final class DuplicateRace {
 
             start.complete(late);
             release(late);
-            boolean granted = other.tryAcquire(successor) instanceof Acquisition.Granted;
+            boolean granted = RuleGroup.grantIfAnswered(other, successor).isPresent();
 
             copies.forEach(thread -> rule.threads().join(thread, TestTime.TIMEOUT));
             if (granted) {
