@@ -6,8 +6,8 @@ import io.polylock.spi.LockRequest;
 import io.polylock.tck.internal.fixture.RuleGroup;
 import io.polylock.tck.internal.time.TestTime;
 import io.polylock.tck.internal.time.WorkerThread;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -19,6 +19,9 @@ final class DuplicateRace {
 
     private static final int ROUNDS = 60;
     private static final int COPIES = 6;
+
+    /** The time in which the threads of a round are started, so that they send their copies together. */
+    private static final Duration START_DELAY = Duration.ofMillis(4);
 
     private final RuleGroup rule;
     private final LockBackend holder;
@@ -40,17 +43,18 @@ final class DuplicateRace {
         for (int round = 0; round < ROUNDS; round++) {
             LockRequest late = rule.environment().request(rule.environment().newLockName(), TestTime.LONG_TTL);
             rule.grantWithinTtl(holder, late);
-            CompletableFuture<LockRequest> start = new CompletableFuture<>();
+            long created = rule.time().nanos();
             List<WorkerThread<LockRequest>> copies = Stream.generate(
                             () -> rule.threads().start(() -> {
-                                copy.accept(rule.threads().join(start, TestTime.TIMEOUT));
+                                awaitStart(created);
+                                copy.accept(late);
                                 return late;
                             }))
                     .limit(COPIES)
                     .toList();
             LockRequest successor = rule.environment().request(late.name().value(), TestTime.LONG_TTL);
 
-            start.complete(late);
+            awaitStart(created);
             release(late);
             boolean granted = RuleGroup.grantIfAnswered(other, successor).isPresent();
 
@@ -61,6 +65,10 @@ final class DuplicateRace {
                 release(late); // the first release may have lost a conflict with the copies
             }
         }
+    }
+
+    private void awaitStart(long createdNanos) {
+        rule.time().elapse(START_DELAY.minus(rule.time().since(createdNanos)));
     }
 
     private void release(LockRequest late) {
