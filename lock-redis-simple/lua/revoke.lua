@@ -36,9 +36,9 @@ end
 
 local unused_ttl = redis.call('pttl', lock_key)
 redis.call('del', lock_key)
-local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed
+local spare_ttl = math.min(retention / 2, 600000) -- the companion may keep this much of an unused TTL
 -- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
-if unused_ttl > slack and companion_key then
+if unused_ttl > spare_ttl and companion_key then
   pcall(function()
     local token = tonumber(string.match(read(companion_key) or '', '^(%d+) %x+ '))
     if token then

@@ -335,7 +335,7 @@ final class MemoryRecords {
         locks.put(request.name().value(), new Lock(request.owner(), request.label(), expires));
     }
 
-    /** Removes a lock. The retention of its token counts from now, if that saves more than a sixth of it, as in Redis. */
+    /** Removes a lock. The retention of its token counts from now, if that saves more than a sixth of it. */
     private synchronized void endLease(String name) {
         locks.remove(name);
         counter(name).ifPresent(counter -> {

@@ -25,6 +25,7 @@ import io.polylock.redis.internal.signal.SignalContext;
 import io.polylock.redis.internal.signal.SignalSubscriber;
 import io.polylock.redis.internal.signal.SubscriberConnection;
 import io.polylock.redis.internal.signal.SubscriberTransport;
+import io.polylock.redissupport.internal.RedisRetention;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.Fencing;
@@ -93,7 +94,13 @@ record RedisBackendBuilder(
                         threads, new JedisConnectionPool(threads, each), each.getMaxTotal(), replicas))
                 .orElseGet(() -> new JedisScriptExecutor(threads, client));
         return new RedisBackendBuilder(
-                threads, executor, deploymentOf(client), options.prefix(), Retention.DEFAULT, name, Optional.empty());
+                threads,
+                executor,
+                deploymentOf(client),
+                options.prefix(),
+                RedisRetention.DEFAULT,
+                name,
+                Optional.empty());
     }
 
     /** The same backend with release signals, which a second client receives. */

@@ -87,10 +87,10 @@ public final class RedisLockBackend implements LockBackend {
 
     /**
      * Returns the same backend with another retention: the time for which the last fencing token of a lock is kept after its
-     * last lease. A shorter one saves memory, but tokens then tolerate only a smaller backward step of the server's clock. Call
+     * last lease. With a longer one, tokens tolerate a larger backward step of the server's clock, and take more memory. Call
      * this before the first request, and use and close the returned backend instead of this one.
      *
-     * @param retention 1 second to 30 days; 1 hour by default
+     * @param retention 1 second to 30 days; 1 minute by default
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedisLockBackend withRetention(Duration retention) {

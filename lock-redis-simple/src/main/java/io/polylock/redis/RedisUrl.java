@@ -5,6 +5,7 @@ import io.polylock.redis.internal.connection.ConnectionSettings;
 import io.polylock.redis.internal.connection.CredentialsSource;
 import io.polylock.redis.internal.connection.Handshake;
 import io.polylock.redis.internal.connection.Tls;
+import io.polylock.redissupport.internal.RedisRetention;
 import io.polylock.redissupport.internal.UrlOptions;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BackendUrl.Host;
@@ -100,7 +101,7 @@ final class RedisUrl {
     }
 
     Retention retention() {
-        return Retention.of(url.options());
+        return RedisRetention.in(url);
     }
 
     /** The name of the backend in messages. It has neither logins nor options. */

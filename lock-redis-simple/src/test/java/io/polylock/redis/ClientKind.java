@@ -7,6 +7,7 @@ import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Optional;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
@@ -23,7 +24,7 @@ enum ClientKind {
         @Override
         Opened open(RedisServer server, RedisOptions options, JedisClientConfig config) {
             String prefix = URLEncoder.encode(options.prefix(), StandardCharsets.UTF_8);
-            BackendUrl url = BackendUrl.parse(server.url() + "?pool=4&prefix=" + prefix);
+            BackendUrl url = BackendUrl.parse(server.url() + "?pool=4&retention=3600000&prefix=" + prefix);
             return new Opened(new RedisLockBackendFactory().open(url), Optional.empty());
         }
     },
@@ -77,7 +78,7 @@ enum ClientKind {
     }
 
     private static Opened over(UnifiedJedis client, RedisOptions options) {
-        return new Opened(RedisLockBackend.of(client, options), Optional.of(client));
+        return new Opened(RedisLockBackend.of(client, options).withRetention(Duration.ofHours(1)), Optional.of(client));
     }
 
     record UnpooledProvider(HostAndPort address, JedisClientConfig config) implements ConnectionProvider {

@@ -35,7 +35,8 @@ class CompanionKeyIT {
 
     private final RedisServer server = RedisServer.start();
     private final Jedis redis = JedisClients.single(server);
-    private final LockBackend backend = new RedisLockBackendFactory().open(BackendUrl.parse(server.url()));
+    private final LockBackend backend =
+            new RedisLockBackendFactory().open(BackendUrl.parse(server.url() + "?retention=3600000"));
     private final LockRequest week = fresh("job", Duration.ofDays(7));
 
     @AfterEach

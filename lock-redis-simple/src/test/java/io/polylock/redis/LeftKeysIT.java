@@ -41,7 +41,8 @@ class LeftKeysIT {
     void unusedLocksLeaveOneKeyEachAndNoneAfterAnHour() throws Exception {
         try (RedisServer server = RedisFaults.serverWith(RedisServerOptions.DEFAULTS);
                 RedisClient redis = RedisClient.create(server.host(), server.port());
-                LockBackend backend = new RedisLockBackendFactory().open(BackendUrl.parse(server.url()))) {
+                LockBackend backend =
+                        new RedisLockBackendFactory().open(BackendUrl.parse(server.url() + "?retention=3600000"))) {
             redis.configSet("appendonly", "no");
 
             inParallel(backend, CYCLES / THREADS);

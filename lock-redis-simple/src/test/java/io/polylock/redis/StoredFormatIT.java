@@ -82,7 +82,7 @@ class StoredFormatIT {
     @BeforeEach
     void open() {
         redis.flushAll();
-        backend = new RedisLockBackendFactory().open(BackendUrl.parse(server.url()));
+        backend = new RedisLockBackendFactory().open(BackendUrl.parse(server.url() + "?retention=3600000"));
     }
 
     @AfterEach

@@ -18,6 +18,7 @@ import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redisson.internal.script.ScriptCalls;
 import io.polylock.redisson.internal.signal.RedissonReleaseSignals;
 import io.polylock.redissupport.internal.LockReplies;
+import io.polylock.redissupport.internal.RedisRetention;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.SharedRenewals;
 import io.polylock.spi.Acquisition;
@@ -131,7 +132,7 @@ public final class RedissonLockBackend implements LockBackend {
         ModuleVersions.requireEqual(RedissonLockBackend.class);
         Objects.requireNonNull(client, "client");
         RedissonVersion.require(RedissonClient.class.getClassLoader());
-        return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", Retention.DEFAULT, () -> {});
+        return new RedissonLockBackend(client, "redisson (" + client.getId() + ")", RedisRetention.DEFAULT, () -> {});
     }
 
     /** Creates a backend that shuts the client down when it is closed. */
@@ -148,10 +149,10 @@ public final class RedissonLockBackend implements LockBackend {
 
     /**
      * Returns the same backend with another retention: the time for which the last fencing token of a lock is kept after its
-     * last lease. A shorter one saves memory, but tokens then tolerate only a smaller backward step of the server's clock. Call
+     * last lease. With a longer one, tokens tolerate a larger backward step of the server's clock, and take more memory. Call
      * this before the first request, and use and close the returned backend instead of this one.
      *
-     * @param retention 1 second to 30 days; 1 hour by default
+     * @param retention 1 second to 30 days; 1 minute by default
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedissonLockBackend withRetention(Duration retention) {

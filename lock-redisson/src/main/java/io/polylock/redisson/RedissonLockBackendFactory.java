@@ -4,6 +4,7 @@ package io.polylock.redisson;
 import io.polylock.redisson.internal.config.OwnedRedissonClient;
 import io.polylock.redisson.internal.config.RedissonUrl;
 import io.polylock.redisson.internal.config.RedissonVersion;
+import io.polylock.redissupport.internal.RedisRetention;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockBackendFactory;
@@ -39,7 +40,7 @@ public final class RedissonLockBackendFactory implements LockBackendFactory {
     public LockBackend open(BackendUrl url) {
         RedissonVersion.require(RedissonLockBackendFactory.class.getClassLoader());
         RedissonUrl parsed = RedissonUrl.parse(url);
-        Retention retention = Retention.of(url.options());
+        Retention retention = RedisRetention.in(url);
         return RedissonLockBackend.owning(
                 new OwnedRedissonClient(parsed.config()), parsed.withoutPasswords(), retention);
     }

@@ -41,7 +41,7 @@ class CompanionExpiryIT {
     static void start() {
         server = RedisServer.start();
         redis = JedisClients.single(server);
-        backend = RedissonFixture.openPatiently(server.url());
+        backend = RedissonFixture.openWithAnHourOfRetention(server.url());
         granted(backend, fresh("connected"));
     }
 

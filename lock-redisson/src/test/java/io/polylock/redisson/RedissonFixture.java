@@ -25,6 +25,10 @@ record RedissonFixture() implements RedisBackendUnderTest {
         return new RedissonFixture().open(redis + "?connectTimeout=" + TIMEOUT_MILLIS);
     }
 
+    static LockBackend openWithAnHourOfRetention(String redis) {
+        return new RedissonFixture().open(redis + "?retention=3600000&connectTimeout=" + TIMEOUT_MILLIS);
+    }
+
     /** The settings of a client whose timeouts outlast a stall of the machine. */
     static Config config(String redis) {
         Config config = new Config();

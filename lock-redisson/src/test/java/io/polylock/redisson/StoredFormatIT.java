@@ -73,7 +73,7 @@ class StoredFormatIT {
         server = RedisServer.start();
         redis = JedisClients.pooled(server);
         format1 = new Format1Client(redis);
-        backend = RedissonFixture.openPatiently(server.url());
+        backend = RedissonFixture.openWithAnHourOfRetention(server.url());
         granted(backend, fresh("connected"));
     }
 

@@ -13,9 +13,6 @@ import java.util.regex.Pattern;
  */
 public final class EvictionWarning {
 
-    static final String RETENTION_COST =
-            "each released lock keeps about 200 bytes for the retention, an hour by default, so lower that option if locks have many names";
-
     private static final Pattern MEMORY_LIMIT = Pattern.compile("(?m)^maxmemory:[1-9]");
     private static final Pattern POLICY = Pattern.compile("(?m)^maxmemory_policy:(?!noeviction)(\\S+)");
 
@@ -30,8 +27,7 @@ public final class EvictionWarning {
             SafeLog.log(
                     Level.WARNING,
                     place + " may delete locks that are held when its memory is full (maxmemory-policy "
-                            + policy.group(1) + "): set it to noeviction, or keep locks on a server of their own; "
-                            + RETENTION_COST);
+                            + policy.group(1) + "): set it to noeviction, or keep locks on a server of their own");
         }
     }
 }

@@ -40,10 +40,7 @@ public final class ServerErrors {
             entry("CLUSTERDOWN", Outcome.NOT_APPLIED, "belongs to a cluster that is down"),
             entry("TRYAGAIN", Outcome.NOT_APPLIED, "is moving the keys of this lock"),
             entry("NOREPLICAS", Outcome.NOT_APPLIED, "has too few replicas to accept writes"),
-            Map.entry(
-                    "OOM",
-                    new Meaning(
-                            Outcome.NOT_APPLIED, "has reached its maxmemory (OOM); " + EvictionWarning.RETENTION_COST)),
+            entry("OOM", Outcome.NOT_APPLIED, "has reached its maxmemory (OOM)"),
             entry("MISCONF", Outcome.NOT_APPLIED, "accepts no writes because it cannot save its data"),
             entry("BUSY", Outcome.NOT_APPLIED, "is busy with another script"),
             entry("NOAUTH", Outcome.REFUSED, "requires a password"),

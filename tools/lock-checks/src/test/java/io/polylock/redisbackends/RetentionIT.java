@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import redis.clients.jedis.Jedis;
 
-/** A retention of one minute, on a server whose clock the tests move. */
+/** The default retention of one minute, on a server whose clock the tests move. */
 @ParameterizedClass
 @EnumSource(RedisBackend.class)
 class RetentionIT {
@@ -42,7 +42,7 @@ class RetentionIT {
 
     RetentionIT(RedisBackend kind) {
         this.kind = kind;
-        this.backend = kind.open(server.url() + "?retention=60000");
+        this.backend = kind.open(server.url());
     }
 
     @AfterEach
@@ -66,6 +66,30 @@ class RetentionIT {
         token(backend.tryAcquire(request));
         backend.feature(Inspection.class).orElseThrow().revoke(request.name(), request.answerWithin());
         assertThat(secondsLeft()).isBetween(30L, 60L);
+    }
+
+    @Test
+    void aReleaseWithTheDefaultTtlLeavesTheKeyAsItIs() {
+        LockRequest ordinary = request.withTtl(Duration.ofSeconds(30));
+        token(backend.tryAcquire(ordinary));
+        redis.configResetStat();
+
+        assertThat(backend.release(ordinary)).isEqualTo(Ownership.HELD);
+
+        assertThat(redis.info("commandstats")).doesNotContain("cmdstat_pexpire", "cmdstat_time");
+        assertThat(secondsLeft()).isBetween(61L, 90L);
+    }
+
+    @Test
+    void aRetentionOfSecondsIsNotProlongedByTheDefaultTtl() {
+        try (LockBackend brief = kind.openWithRetention(server.url(), Duration.ofSeconds(5))) {
+            LockRequest ordinary = request.withTtl(Duration.ofSeconds(30));
+            token(brief.tryAcquire(ordinary));
+
+            assertThat(brief.release(ordinary)).isEqualTo(Ownership.HELD);
+
+            assertThat(secondsLeft()).isLessThanOrEqualTo(5);
+        }
     }
 
     @Test

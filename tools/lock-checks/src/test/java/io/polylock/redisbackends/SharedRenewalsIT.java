@@ -35,7 +35,7 @@ class SharedRenewalsIT {
 
     SharedRenewalsIT(RedisBackend kind) {
         this.kind = kind;
-        this.backend = kind.open(server.url());
+        this.backend = kind.open(server.url() + "?retention=3600000");
     }
 
     @AfterEach

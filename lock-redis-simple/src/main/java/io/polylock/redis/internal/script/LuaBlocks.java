@@ -95,11 +95,15 @@ final class LuaBlocks {
             end
             """;
 
-    /** Needs {@link #SLACK} and {@code unused_ttl}. */
+    /** With the default retention and the default TTL, no release shortens its companion, which saves three commands. */
+    static final String SPARE_TTL =
+            "local spare_ttl = math.min(retention / 2, 600000) -- the companion may keep this much of an unused TTL\n";
+
+    /** Needs {@link #SPARE_TTL} and {@code unused_ttl}. */
     static final String SHORTEN_COMPANION =
             """
             -- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
-            if unused_ttl > slack and companion_key then
+            if unused_ttl > spare_ttl and companion_key then
               pcall(function()
                 local token = tonumber(string.match(read(companion_key) or '', '^(%d+) %x+ '))
                 if token then
@@ -116,7 +120,7 @@ final class LuaBlocks {
             local unused_ttl = redis.call('pttl', lock_key)
             redis.call('del', lock_key)
             """
-                    + SLACK + SHORTEN_COMPANION;
+                    + SPARE_TTL + SHORTEN_COMPANION;
 
     static final String ADD_WAITER =
             """

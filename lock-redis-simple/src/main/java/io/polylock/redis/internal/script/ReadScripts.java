@@ -126,7 +126,7 @@ final class ReadScripts {
             REQUIRE_MEMBER,
             block(
                     "if #others > 0 then",
-                    LuaBlocks.SLACK,
+                    LuaBlocks.SPARE_TTL,
                     """
             store_members()
             local unused_ttl = own - last

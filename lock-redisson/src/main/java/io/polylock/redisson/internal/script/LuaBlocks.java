@@ -158,7 +158,7 @@ final class LuaBlocks {
             """
             -- A lease that ends much earlier than its TTL shortens its companion. An error there must not change the reply about the lock.
             local companion_ttl = redis.pcall('pttl', companion_key)
-            if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 4, 900000) then
+            if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 2, 900000) then
               pcall(function()
                 local token = string.match(redis.call('get', companion_key), '^(%d+) %x+ ')
                 if token then

@@ -4,6 +4,7 @@ package io.polylock.spring.internal.store;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.spring.internal.support.OneTimeWarnings;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.RetentionProperty;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +47,10 @@ public final class LockConnections implements ApplicationListener<ContextRefresh
         int size = Binder.get(environment).bind("polylock.pool-size", int.class).orElse(defaultOfStore);
         Assert.isTrue(size > 0, "polylock.pool-size must be at least 1");
         return size;
+    }
+
+    RetentionProperty retention() {
+        return RetentionProperty.in(environment);
     }
 
     /** Returns a client of the locks, and closes it after their backend. */

@@ -9,6 +9,7 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.InvalidSetupException;
 import io.polylock.spring.internal.support.PolylockProperties;
+import io.polylock.spring.internal.support.RetentionProperty;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /** Opens the lock manager of the application on the store of {@code polylock.url}, or on a connection that exists. */
@@ -37,11 +39,12 @@ public final class LockManagerOpener {
         try {
             ManagerOptions options = properties.managerOptions(listeners);
             String url = new UrlLogin(properties.username(), properties.password()).addTo(properties.url());
+            RetentionProperty retention = RetentionProperty.in(beans.getBean("environment", Environment.class));
             ReopeningBackend backend = beans.getBean(StoreLifecycle.class)
                     .open(
                             url.isEmpty()
                                     ? onlyOne(forLocks(stores, properties)).backend()
-                                    : () -> LockBackend.open(properties.applyTo(url)));
+                                    : () -> LockBackend.open(properties.applyTo(url, retention)));
             manager = LockManager.of(backend, options);
             if (ClassUtils.isPresent("io.polylock.jdbc.JdbcLockBackend", LockManagerOpener.class.getClassLoader())) {
                 prepare(manager, () -> JdbcStore.prepare(backend, properties, beans));

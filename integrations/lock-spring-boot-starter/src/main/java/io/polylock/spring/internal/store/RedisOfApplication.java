@@ -63,7 +63,8 @@ public final class RedisOfApplication {
 
     public LockBackend open(LockConnections connections, PolylockProperties properties) {
         String pool = Integer.toString(connections.poolSize(LockConnections.REDIS_POOL_SIZE));
-        BackendUrl complete = properties.applyTo(PolylockProperties.withOption(url, "pool", pool));
+        BackendUrl complete =
+                properties.applyTo(PolylockProperties.withOption(url, "pool", pool), connections.retention());
         return tls.map(sockets -> backends.open(complete, sockets)).orElseGet(() -> backends.open(complete));
     }
 

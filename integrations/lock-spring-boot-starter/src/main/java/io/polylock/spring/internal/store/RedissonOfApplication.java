@@ -25,7 +25,8 @@ public final class RedissonOfApplication {
         properties.requireNoKeyPrefix("lock-redisson");
         RedissonLockBackend.of(application).close(); // refuses a wrapper and an old version
         RedissonClient client = properties.sharePool() ? application : copy((Redisson) application, connections);
-        return RedissonLockBackend.of(client).withRetention(properties.retention());
+        RedissonLockBackend backend = RedissonLockBackend.of(client);
+        return connections.retention().given().map(backend::withRetention).orElse(backend);
     }
 
     /** Connects now if the application's client has done so, because finding the master can take longer than a call waits. */

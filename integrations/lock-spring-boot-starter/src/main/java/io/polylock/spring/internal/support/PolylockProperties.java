@@ -33,7 +33,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     not set, Redis gets 16 connections and MongoDB 100.
  * @param sharePool Whether the locks use the DataSource, MongoClient or RedissonClient itself, where they compete with the
  *     application for connections.
- * @param retention Time for which the store keeps the last fencing token of a lock after its last lease.
+ * @param retention Time for which the store keeps the last fencing token of a lock after its last lease. If it is not
+ *     set, Redis keeps it for one minute.
  * @param staleData Whether a @Locked method that may get data from before its lock, or release the lock before its work has ended, causes a warning or fails.
  * @param fence Whether each JDBC or JPA transaction of a @Locked method first claims the rows of its locks in the table polylock_fence
  *     of its database, which protects what it then reads and writes against a lost lock. Needs lock-jdbc.
@@ -76,7 +77,6 @@ public record PolylockProperties(
     private static final String DEFAULT_PREFIX = "lock:";
     private static final String DEFAULT_TABLE = "public.polylock";
     private static final String DEFAULT_COLLECTION = "polylock";
-    private static final Duration DEFAULT_RETENTION = Duration.ofHours(1);
 
     /** Shows neither the password nor the URL, which may contain one. */
     @Override
@@ -97,21 +97,8 @@ public record PolylockProperties(
     }
 
     /** Adds the properties of the store to a URL. A default is left out, so that the URL may have the option itself. */
-    public BackendUrl applyTo(String storeUrl) {
-        return BackendUrl.parse(withRetention(withPlace(storeUrl)));
-    }
-
-    private String withRetention(String storeUrl) {
-        if (retention.equals(DEFAULT_RETENTION)) {
-            return storeUrl;
-        }
-        BackendUrl parsed = BackendUrl.parse(storeUrl);
-        if (parsed.scheme().startsWith("redlock") && parsed.hosts().isEmpty()) {
-            throw new IllegalArgumentException(
-                    "polylock.retention has no effect with a list of URLs: set the option in the URL of each node");
-        }
-        String option = parsed.scheme().equals("jdbc") ? "polylock.retention" : "retention";
-        return withOption(storeUrl, option, Long.toString(retention.toMillis()));
+    public BackendUrl applyTo(String storeUrl, RetentionProperty givenRetention) {
+        return BackendUrl.parse(givenRetention.addTo(withPlace(storeUrl)));
     }
 
     private String withPlace(String storeUrl) {

@@ -8,14 +8,39 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
 
 class RetentionPropertyTest {
 
-    private final PolylockProperties properties = new Binder(
-                    new MapConfigurationPropertySource(Map.of("polylock.retention", "1m")))
-            .bindOrCreate("polylock", PolylockProperties.class);
+    private static String with(String retention, String url) {
+        StandardEnvironment environment = new StandardEnvironment();
+        environment
+                .getPropertySources()
+                .addFirst(new MapPropertySource("test", Map.of("polylock.retention", retention)));
+        return RetentionProperty.in(environment).addTo(url);
+    }
+
+    @Test
+    void leavesTheDefaultToTheStoreIfItIsNotSet() {
+        assertThat(RetentionProperty.in(new StandardEnvironment()).addTo("redis://a"))
+                .isEqualTo("redis://a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"redis://a", "rediss+cluster://a", "valkey://a", "redlock://a", "redisson://a", "redisson:a.yaml"
+            })
+    void oneHourReachesRedis(String url) {
+        assertThat(with("1h", url)).isEqualTo(url + "?retention=3600000");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"redis://a?retention=5000", "file:///locks", "redlock:memory:a;memory:b;memory:c"})
+    void oneHourIsAcceptedWithEveryUrl(String url) {
+        assertThat(with("1h", url)).isEqualTo(url);
+    }
 
     @ParameterizedTest
     @CsvSource({
@@ -27,13 +52,13 @@ class RetentionPropertyTest {
         "jdbc:postgresql://a/b, ?polylock.retention"
     })
     void becomesAnOptionOfTheUrl(String url, String option) {
-        assertThat(properties.applyTo(url).rest()).endsWith(option + "=60000");
+        assertThat(with("1m", url)).endsWith(option + "=60000");
     }
 
     @Test
     void isRefusedWithAListOfUrls() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> properties.applyTo("redlock:memory:a;memory:b;memory:c"))
+                .isThrownBy(() -> with("1m", "redlock:memory:a;memory:b;memory:c"))
                 .withMessageContaining("the URL of each node");
     }
 }
