@@ -40,6 +40,8 @@ public final class AcquireLoop implements AcquireSteps {
     private final Waiter waiter;
     private Optional<PendingStep<Optional<LeaseHandle>>> pending = Optional.empty();
     private boolean hasAsked;
+    private boolean hasFailed;
+    private boolean mayOvertakeUndo;
     private boolean contendedPublished;
 
     /** @param events receives the event about a contended lock */
@@ -115,11 +117,19 @@ public final class AcquireLoop implements AcquireSteps {
                 ? timeLimit()
                 : Durations.max(timeLimit(), waiter.origin().leastFirstTimeLimit());
         hasAsked = true;
+        mayOvertakeUndo = hasFailed && context.undoQueue().awaitsAnswer(waiter.slot());
         long start = context.nanoTime();
         PendingStep<AttemptResult> attempt =
                 calls.attempt().start(sender, waiter.slot(), waiter.options(), timeLimit, attemptContext);
         pending = Optional.of(new PendingStep<>(
-                attempt.answer(), () -> answered(attempt.rest().run(), timeLimit, start)));
+                attempt.answer(), () -> answered(withObstacle(attempt.rest().run()), timeLimit, start)));
+    }
+
+    /** A request that follows a failed one of the same call may find the lock held by it, however short its timeout was. */
+    private AttemptResult withObstacle(AttemptResult result) {
+        return mayOvertakeUndo && result instanceof AttemptResult.Contended contended
+                ? new AttemptResult.Contended(contended.freeIn(), AttemptResult.Obstacle.OWN_REQUEST)
+                : result;
     }
 
     /** Starts a request that yields no lease. Its failure is logged, and the wait goes on. */
@@ -131,6 +141,7 @@ public final class AcquireLoop implements AcquireSteps {
 
     private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
         if (result instanceof AttemptResult.Failed failed) {
+            hasFailed = true;
             waitQueues.attemptEnded(
                     waiter, failed.after(context.nanoTime() - start, timeLimit, context.answerWithin()));
             failed.throwIfRefused();

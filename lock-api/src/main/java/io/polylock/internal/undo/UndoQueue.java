@@ -184,14 +184,18 @@ public final class UndoQueue {
 
     /** Returns whether a request that excludes a lease of this slot may hold its lock, and the store keeps its undo from ending. */
     public boolean mayHold(Slot slot) {
-        return hasEntry(slot.storedName(), entry -> isStuck(entry) && !(slot.isRead() && entry.slot.isRead()));
+        return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot) && isStuck(entry));
+    }
+
+    /** Does the same as {@link #mayHold}, but also counts an undo that has just begun. */
+    public boolean awaitsAnswer(Slot slot) {
+        return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot));
     }
 
     /** A healthy store also leaves the last request of a wait without an answer, but then it answers the undo soon. */
     private boolean isStuck(Entry entry) {
         long unansweredNanos = entry.request.answerWithin().toNanos() + clock.nanoTime() - entry.startNanos;
-        return entry.urgency != Urgency.RELEASED_ONCE
-                && (entry.hasFailed() || unansweredNanos >= answerWithin.toNanos() / 2);
+        return entry.hasFailed() || unansweredNanos >= answerWithin.toNanos() / 2;
     }
 
     /** Returns whether the exclusive holder of a lock is a request that is being undone. */
@@ -320,6 +324,10 @@ public final class UndoQueue {
             this.slot = slot;
             this.request = request;
             this.nextOwner = nextOwner;
+        }
+
+        boolean mayExclude(Slot wanted) {
+            return urgency != Urgency.RELEASED_ONCE && !(wanted.isRead() && slot.isRead());
         }
 
         boolean hasFailed() {

@@ -218,6 +218,26 @@ class TimeoutCauseTest {
         }
     }
 
+    /** So it is on a master whose only replica hangs. */
+    @Test
+    void aShortWaitDoesNotCallALockTakenThatItsOwnFailedRequestHolds() throws Exception {
+        fixture.backend.onAcquire(step -> {
+            Acquisition answer = step.get();
+            if (answer instanceof Acquisition.Granted) {
+                throw ScriptedBackend.noAnswer();
+            }
+            return answer;
+        });
+        fixture.backend.onRelease(step -> {
+            fixture.blockFor(Duration.ofMillis(500));
+            return step.get();
+        });
+
+        assertThat(fixture.failureOf(() -> fixture.lock.acquire(Duration.ofMillis(200))))
+                .isInstanceOf(LockBackendException.class)
+                .hasMessageContaining("may be held by an earlier request");
+    }
+
     @Test
     void aTakenLockIsNoFailureWhileTheLastRequestOfAWaitIsUndone() throws Exception {
         fixture.acquireByOtherClient(MINUTE);
