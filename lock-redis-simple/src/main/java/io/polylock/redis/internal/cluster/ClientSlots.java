@@ -13,6 +13,7 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,6 +74,10 @@ public final class ClientSlots implements Sharding {
         List<Map.Entry<String, ConnectionPool>> candidates =
                 new ArrayList<>(nodes.get().entrySet());
         Collections.shuffle(candidates);
+        // the client keeps the pool of a removed node, whose address another program may have now
+        List<String> announced =
+                slots.masters().keySet().stream().map(Host::toString).toList();
+        candidates.sort(Comparator.comparing(node -> !announced.contains(node.getKey())));
         candidates.stream()
                 .flatMap(node -> read(node.getKey(), node.getValue()).stream())
                 .findFirst()

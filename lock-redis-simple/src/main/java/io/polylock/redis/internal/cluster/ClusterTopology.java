@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
@@ -45,7 +45,7 @@ public final class ClusterTopology implements AutoCloseable {
     private final Function<Host, NodeExecutor> executorFactory;
     private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
-    /** The nodes that did not answer since the slots were read. */
+    /** The nodes that did not answer, or that another node has left out, since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock readLock = new ReentrantLock(true);
@@ -115,6 +115,15 @@ public final class ClusterTopology implements AutoCloseable {
         return known.masters();
     }
 
+    /** A random master that is not suspected, or else a random host of the URL. Sends no request. */
+    Host anyTrustedNode() {
+        List<Host> masters = knownSlots().masters().keySet().stream()
+                .filter(master -> !suspected.contains(master))
+                .toList();
+        List<Host> nodes = masters.isEmpty() ? seeds : masters;
+        return nodes.get(threads.clock().random().nextInt(nodes.size()));
+    }
+
     NodeExecutor node(Host address) {
         NodeExecutor executor = executors.computeIfAbsent(address, executorFactory);
         if (closed) {
@@ -129,7 +138,8 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background. They replace the known ones only if a replica reports its own promotion,
-     * because any other node may be cut off and name a former master. A node that names the known masters updates the replicas.
+     * because any other node may be cut off and name a former master. Any node of the cluster tells which
+     * nodes are left, because another program may get the address of a removed one, and must not get the password.
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
@@ -137,8 +147,13 @@ public final class ClusterTopology implements AutoCloseable {
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
-            } else if (read.masters().keySet().equals(knownSlots().masters().keySet())) {
-                slots.updateAndGet(known -> known.withReplicasOf(read));
+            } else if (knownSlots().sharesANodeWith(read)) {
+                SlotMap before = Objects.requireNonNull(slots.getAndUpdate(known -> known.withReplicasOf(read)));
+                Set<Host> missing = before.nodes();
+                missing.removeAll(read.nodes());
+                suspected.addAll(missing);
+                closeExecutors(
+                        node -> missing.contains(node) && !before.masters().containsKey(node));
             }
         } finally {
             readLock.unlock();
@@ -246,20 +261,21 @@ public final class ClusterTopology implements AutoCloseable {
         lastReadNanos = threads.clock().nanoTime();
         suspected.clear();
         watch.start();
-        Set<Host> members = new LinkedHashSet<>(read.masters().keySet());
-        members.addAll(read.replicas());
+        closeExecutors(Predicate.not(read.nodes()::contains));
+        listener.run();
+    }
+
+    private void closeExecutors(Predicate<Host> isGone) {
         executors.forEach((address, executor) -> {
-            if (!members.contains(address) && executors.remove(address, executor)) {
+            if (isGone.test(address) && executors.remove(address, executor)) {
                 executor.close();
             }
         });
-        listener.run();
     }
 
     /** The nodes to ask, suspected ones last. In random order, because a node that was cut off may be wrong for long. */
     private List<Host> candidates() {
-        List<Host> known = new ArrayList<>(knownSlots().masters().keySet());
-        known.addAll(knownSlots().replicas());
+        List<Host> known = new ArrayList<>(knownSlots().nodes());
         Collections.shuffle(known, threads.clock().random());
         Set<Host> failing = Set.copyOf(suspected);
         return Stream.concat(known.stream(), seeds.stream())

@@ -7,14 +7,13 @@ import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Reads the slots from each replica every second, to find one that has become a master. Its former master sends no redirection if
- * it is cut off from the cluster, and goes on granting locks until the node timeout. While there are fewer replicas than masters,
- * one master is asked too, because it may know a new replica. Thread-safe.
+ * it is cut off from the cluster, and goes on granting locks until the node timeout. One master is asked too, because it
+ * knows which nodes have been added or removed. Thread-safe.
  */
 final class ReplicaWatch {
 
@@ -31,12 +30,8 @@ final class ReplicaWatch {
     }
 
     void askAll() {
-        SlotMap known = topology.knownSlots();
-        known.replicas().forEach(this::askOnWorker);
-        List<Host> masters = List.copyOf(known.masters().keySet());
-        if (known.replicas().size() < masters.size()) {
-            askOnWorker(masters.get(threads.clock().random().nextInt(masters.size())));
-        }
+        topology.knownSlots().replicas().forEach(this::askOnWorker);
+        askOnWorker(topology.anyTrustedNode());
     }
 
     private void askOnWorker(Host node) {

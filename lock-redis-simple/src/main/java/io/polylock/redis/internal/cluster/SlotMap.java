@@ -114,13 +114,29 @@ final class SlotMap {
         return new SlotMap(changed, replicas, ids);
     }
 
-    /** The same map with the replicas of another one too. None is dropped, because a node leaves out those that it cannot reach. */
+    /**
+     * The same map with the replicas of another one, which leaves out only those that are removed, failed or without data. A replica
+     * that is a master there stays, so that it can report its promotion.
+     */
     SlotMap withReplicasOf(SlotMap other) {
-        Set<Host> all = new LinkedHashSet<>(replicas);
-        all.addAll(other.replicas);
-        Map<Host, String> allIds = new HashMap<>(ids);
-        allIds.putAll(other.ids);
-        return new SlotMap(mastersBySlot, all, allIds);
+        Set<Host> announced = new LinkedHashSet<>(replicas);
+        announced.retainAll(other.masters().keySet());
+        announced.addAll(other.replicas);
+        Map<Host, String> knownIds = new HashMap<>(ids);
+        other.replicas.forEach(replica -> knownIds.put(replica, other.ids.getOrDefault(replica, "")));
+        return new SlotMap(mastersBySlot, announced, knownIds);
+    }
+
+    /** Returns whether another map has a node of this one, at the same address. */
+    boolean sharesANodeWith(SlotMap other) {
+        return !Collections.disjoint(ids.entrySet(), other.ids.entrySet());
+    }
+
+    /** The masters and the replicas. */
+    Set<Host> nodes() {
+        Set<Host> nodes = new LinkedHashSet<>(masters().keySet());
+        nodes.addAll(replicas);
+        return nodes;
     }
 
     /** Returns whether a replica of this map is a master in another one. Compares its id, because another cluster may have its address now. */

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.BackendUrl.Host;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -88,7 +89,7 @@ class ClusterTopologyTest {
 
         cluster.clock.advance(Duration.ofSeconds(3));
 
-        assertThat(cluster.queries).containsExactly(B, B, B);
+        assertThat(cluster.queries).filteredOn(B::equals).hasSize(3);
         assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
     }
 
@@ -99,7 +100,53 @@ class ClusterTopologyTest {
 
         cluster.clock.advance(Duration.ofSeconds(2));
 
-        assertThat(cluster.queries).containsExactly(A, B);
+        assertThat(cluster.queries).containsExactlyInAnyOrder(A, B, A);
+    }
+
+    @Test
+    void stopsAskingTheOnlyReplicaAfterItsRemoval() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(slots("", A), A);
+        cluster.report(slots("other", B), B);
+
+        assertThat(queriesAfterAWhile()).containsOnly(A);
+    }
+
+    @Test
+    void anIdleBackendSendsNothingToAMasterThatHasLeft() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(slots("", C, B), B, C);
+        cluster.silence(A);
+
+        assertThat(queriesAfterAWhile()).contains(B);
+        assertThat(cluster.topology.trustedMaster(SLOT)).isEmpty();
+        assertThat(master()).isEqualTo(C);
+        assertThat(queriesAfterAWhile()).containsOnly(B, C);
+    }
+
+    @Test
+    void keepsAskingAReplicaThatAnotherNodeCallsAMaster() {
+        cluster.report(slots("", A, B, C), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", B, C), A, C);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        cluster.report(slots("", B, C), B);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    private List<Host> queriesAfterAWhile() {
+        cluster.clock.advance(Duration.ofSeconds(3));
+        cluster.queries.clear();
+        cluster.clock.advance(Duration.ofSeconds(10));
+        return List.copyOf(cluster.queries);
     }
 
     private Host master() {
