@@ -11,6 +11,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
 import io.polylock.servers.RedisSentinels;
+import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.spi.Handover;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
@@ -42,6 +45,12 @@ class RedissonReplicasIT {
     void start() throws IOException {
         sentinels = RedisSentinels.start(RedisServerOptions.DEFAULTS);
         client = client(Topologies.of(sentinels));
+        sentinels.master().ask("SET", "first", "write");
+        Eventually.until(ANSWER_WITHIN, () -> !replication().contains(",offset=0,"));
+    }
+
+    private String replication() {
+        return sentinels.master().ask("INFO", "replication").get(0);
     }
 
     private static RedissonClient client(String yaml) throws IOException {
@@ -50,7 +59,6 @@ class RedissonReplicasIT {
 
     @AfterEach
     void stop() {
-        sentinels.replica().resume();
         client.shutdown();
         sentinels.close();
     }
@@ -88,6 +96,30 @@ class RedissonReplicasIT {
 
             Eventually.until(
                     Duration.ofSeconds(20), () -> !client.getLock("undone").isLocked());
+        }
+    }
+
+    /** The settings make each phase of the copy last for minutes. */
+    @ParameterizedTest
+    @CsvSource({"wait_bgsave, 600, 0", "online, 0, 1000000"})
+    void aReplicaThatCopiesTheDataCountsAsMissing(String state, String syncDelay, String loadDelay) throws Exception {
+        RedisServer master = sentinels.master();
+        try (RedissonLockBackend backend = RedissonLockBackend.of(client)) {
+            LockRequest held = fresh("held");
+            token(backend.tryAcquire(held));
+            master.ask("EVAL", "for i = 1, 600 do redis.call('set', i, i) end return 'done'", "0");
+            master.ask("CONFIG", "SET", "repl-diskless-sync-delay", syncDelay);
+            RedisServerOptions copying = RedisServerOptions.DEFAULTS.withConfigLine("key-load-delay " + loadDelay);
+
+            try (RedisServer replica = RedisServer.start(copying)) {
+                sentinels.replica().kill();
+                replica.ask("REPLICAOF", master.host(), Integer.toString(master.port()));
+                Eventually.until(ANSWER_WITHIN, () -> replication()
+                        .matches("(?s).*connected_slaves:1.*state=" + state + ",offset=0,.*"));
+
+                token(backend.tryAcquire(fresh("wanted")));
+                assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);
+            }
         }
     }
 
