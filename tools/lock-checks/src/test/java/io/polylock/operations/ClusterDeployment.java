@@ -53,6 +53,11 @@ final class ClusterDeployment implements Deployment {
         master.resume();
     }
 
+    void restartReplica(Trial trial) {
+        RedisServer owner = cluster.ownerOf("data");
+        new ReplicaRestart(owner, cluster.replicaOf(owner), "data").run(trial);
+    }
+
     void reshard(Trial trial) {
         trial.openClient();
         cluster.reshard();

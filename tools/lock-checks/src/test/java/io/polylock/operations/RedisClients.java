@@ -23,8 +23,9 @@ final class RedisClients implements AutoCloseable {
     static final String PASSWORD = "example";
 
     /** The clients have their own user, so that a procedure can lock out only the other servers. */
-    static final RedisServerOptions SERVER_OPTIONS = RedisServerOptions.DEFAULTS.withUser(
-            new RedisUser(USER, Optional.of(PASSWORD), List.of("~*", "&*", "+@all")));
+    static final RedisServerOptions SERVER_OPTIONS = RedisServerOptions.DEFAULTS
+            .withDefaultsOfRedis()
+            .withUser(new RedisUser(USER, Optional.of(PASSWORD), List.of("~*", "&*", "+@all")));
 
     /** Replicas, masters, sentinels, migrations, and the connection that asks. */
     private static final Pattern OF_SERVERS =

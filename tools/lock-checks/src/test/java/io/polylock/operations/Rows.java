@@ -8,12 +8,29 @@ import java.util.stream.Stream;
 final class Rows {
 
     private static final String KILLED = "master killed";
+    private static final String REPLICA_RESTARTS = "a replica restarts and copies the data";
 
     private Rows() {}
 
     static Stream<Row<?>> all() {
-        return Stream.of(sentinel(), cluster(), QuorumRows.all(), SqlRows.all(), MongoRows.all())
+        return Stream.of(withReplica(), sentinel(), cluster(), QuorumRows.all(), SqlRows.all(), MongoRows.all())
                 .flatMap(rows -> rows);
+    }
+
+    static Stream<Row<?>> withReplica() {
+        return Stream.of(
+                new Row<>(
+                        "Master and replica",
+                        REPLICA_RESTARTS,
+                        ReplicaDeployment::forJedis,
+                        ReplicaDeployment::restartReplica,
+                        Expected.noHarm(5)),
+                new Row<>(
+                        "Master and replica, Redisson",
+                        REPLICA_RESTARTS,
+                        ReplicaDeployment::forRedisson,
+                        ReplicaDeployment::restartReplica,
+                        Expected.noHarm(5)));
     }
 
     static Stream<Row<?>> sentinel() {
@@ -29,6 +46,7 @@ final class Rows {
                 plain.paused(Expected.noHarm(10)),
                 plain.killed(Expected.noHarm(15).losingGrants(2)),
                 plain.cutOff(Expected.noHarm(5).losingGrants(12).andAllOfTheCutOffClient()),
+                plain.replicaRestarts(Expected.noHarm(5)),
                 one.planned(Expected.noHarm(5).losingGrants(4)),
                 one.killed(Expected.noHarm(15).losingReleases(2)),
                 one.cutOff(Expected.noHarm(15).losingReleases(2)),
@@ -51,6 +69,7 @@ final class Rows {
                 plain.paused(Expected.noHarm(15)),
                 plain.killed(Expected.noHarm(20).losingReleases(2)),
                 plain.cutOff(Expected.noHarm(15).losingGrants(12)),
+                plain.replicaRestarts(Expected.noHarm(5)),
                 strict.cutOff(Expected.noHarm(20).losingReleases(2)));
     }
 
@@ -72,6 +91,10 @@ final class Rows {
 
         Row<?> killed(Expected expected) {
             return new Row<>(setup, KILLED, servers, SentinelDeployment::killMaster, expected);
+        }
+
+        Row<?> replicaRestarts(Expected expected) {
+            return new Row<>(setup, REPLICA_RESTARTS, servers, SentinelDeployment::restartReplica, expected);
         }
 
         Row<?> cutOff(Expected expected) {
@@ -97,6 +120,7 @@ final class Rows {
                 new Row<>(setup, "`CLUSTER FAILOVER`", servers, ClusterDeployment::failOver, Expected.noHarm(10)),
                 new Row<>(setup, KILLED, servers, ClusterDeployment::killMaster, failure),
                 new Row<>(setup, "master hangs", servers, ClusterDeployment::hangMaster, failure),
+                new Row<>(setup, REPLICA_RESTARTS, servers, ClusterDeployment::restartReplica, Expected.noHarm(5)),
                 new Row<>(setup, "resharding", servers, ClusterDeployment::reshard, Expected.noHarm(5)));
     }
 }

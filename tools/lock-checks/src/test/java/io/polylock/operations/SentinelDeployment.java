@@ -16,6 +16,8 @@ final class SentinelDeployment implements Deployment {
     /** The value in the examples of the manual. */
     private static final String DOWN_AFTER_MILLIS = "5000";
 
+    private static final String DEFAULT_FAILOVER_MILLIS = "180000";
+
     private final RedisSentinels servers = RedisSentinels.start(RedisClients.SERVER_OPTIONS, 2);
     private final RedisClients clients = new RedisClients();
     private final List<Address> separateSentinels = servers.sentinels().stream()
@@ -27,7 +29,13 @@ final class SentinelDeployment implements Deployment {
     private SentinelDeployment(UrlFormat format) {
         servers.sentinels()
                 .forEach(sentinel -> sentinel.ask(
-                        "SENTINEL", "SET", RedisSentinels.SERVICE, "down-after-milliseconds", DOWN_AFTER_MILLIS));
+                        "SENTINEL",
+                        "SET",
+                        RedisSentinels.SERVICE,
+                        "down-after-milliseconds",
+                        DOWN_AFTER_MILLIS,
+                        "failover-timeout",
+                        DEFAULT_FAILOVER_MILLIS));
         this.url = format.of(clients, servers.sentinels().stream().map(RedisServer::port), "");
         // with discovery, Redisson would find the sentinels behind the addresses that the procedure closes
         this.separateUrl =
@@ -81,6 +89,12 @@ final class SentinelDeployment implements Deployment {
             Trial.take(Duration.ofMillis(100));
             return expected.test(RedisClients.ask(servers.master(), "ROLE"));
         });
+    }
+
+    /** The second replica is stopped before, because its acknowledgements would hide a wait for the first one. */
+    void restartReplica(Trial trial) {
+        servers.servers().get(2).kill();
+        new ReplicaRestart(servers.master(), servers.replica(), "data").run(trial);
     }
 
     void killMaster(Trial trial) {

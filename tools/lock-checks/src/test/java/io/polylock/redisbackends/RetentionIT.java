@@ -6,6 +6,8 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.polylock.redis.RedisLockBackend;
+import io.polylock.redisson.RedissonLockBackend;
 import io.polylock.servers.RedisFaults;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
@@ -21,13 +23,18 @@ import io.polylock.tck.FaultInjector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.redisson.Redisson;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.RedisClient;
 
 /** The default retention of one minute, on a server whose clock the tests move. */
 @ParameterizedClass
@@ -66,6 +73,22 @@ class RetentionIT {
         token(backend.tryAcquire(request));
         backend.feature(Inspection.class).orElseThrow().revoke(request.name(), request.answerWithin());
         assertThat(secondsLeft()).isBetween(30L, 60L);
+    }
+
+    @Test
+    void aBackendOnAClientOfTheApplicationHasTheSameDefault() {
+        Config config = new Config().setNettyThreads(2);
+        config.useSingleServer().setAddress(server.url()).setConnectionMinimumIdleSize(1);
+        RedissonClient redisson = Redisson.create(config);
+        try (RedisClient jedis = RedisClient.create(server.host(), server.port());
+                LockBackend given =
+                        kind == RedisBackend.REDISSON ? RedissonLockBackend.of(redisson) : RedisLockBackend.of(jedis)) {
+            cycle(given);
+
+            assertThat(secondsLeft()).isBetween(30L, 60L);
+        } finally {
+            redisson.shutdown(0, 10, TimeUnit.SECONDS);
+        }
     }
 
     @Test

@@ -31,8 +31,7 @@ public final class RedisCluster implements LockServer {
             "cluster-enabled yes",
             "cluster-node-timeout 2000",
             "cluster-require-full-coverage no",
-            "cluster-replica-validity-factor 0",
-            "repl-diskless-sync-delay 0");
+            "cluster-replica-validity-factor 0");
 
     private final List<ClusterNode> masters;
     private final List<ClusterNode> replicas;

@@ -58,7 +58,7 @@ final class RedisProcess implements SingleProcess {
         List<String> lines = new ArrayList<>(
                 List.of("bind " + LocalPort.HOST, "port " + port, "dir " + quoted(directory.toString())));
         if (!options.isSentinel()) {
-            lines.addAll(List.of("save \"\"", "appendonly no"));
+            lines.addAll(List.of("save \"\"", "appendonly no", "repl-diskless-sync-delay 0"));
         }
         options.password().ifPresent(password -> lines.add("requirepass " + quoted(password)));
         options.certificates().ifPresent(certificates -> {

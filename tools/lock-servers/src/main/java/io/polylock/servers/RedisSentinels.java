@@ -87,10 +87,9 @@ public final class RedisSentinels implements LockServer {
     }
 
     private static RedisServerOptions watched(RedisServerOptions options) {
-        RedisServerOptions watched = options.withConfigLine("repl-diskless-sync-delay 0");
         return options.password()
-                .map(password -> watched.withConfigLine("masterauth " + RedisProcess.quoted(password)))
-                .orElse(watched);
+                .map(password -> options.withConfigLine("masterauth " + RedisProcess.quoted(password)))
+                .orElse(options);
     }
 
     private static RedisServerOptions sentinelOf(RedisServer master) {

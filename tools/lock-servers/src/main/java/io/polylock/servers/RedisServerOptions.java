@@ -58,6 +58,16 @@ public record RedisServerOptions(
                 password, Stream.concat(configLines.stream(), Stream.of(line)).toList(), user, certificates);
     }
 
+    /** Restores the defaults of Redis that the launchers change to make tests fast. Sentinels and node timeouts stay as they are. */
+    public RedisServerOptions withDefaultsOfRedis() {
+        return withConfigLine("save 3600 1")
+                .withConfigLine("save 300 100")
+                .withConfigLine("save 60 10000")
+                .withConfigLine("repl-diskless-sync-delay 5")
+                .withConfigLine("cluster-require-full-coverage yes")
+                .withConfigLine("cluster-replica-validity-factor 10");
+    }
+
     /** Keeps all acknowledged data for {@link RedisServer#restart()}. */
     public RedisServerOptions withAppendOnlyFile() {
         // With the default, everysec, Redis may answer up to two seconds before it writes. Written data survives
