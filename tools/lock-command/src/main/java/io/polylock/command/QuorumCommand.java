@@ -85,6 +85,7 @@ final class QuorumCommand implements Runnable {
     }
 
     private int withQuorum(String url, ToIntFunction<RedlockBackend> action) {
+        CommandLog.start(new Messages(Objects.requireNonNull(spec).commandLine().getErr()), CommandLog.Detail.WARNINGS);
         RedlockBackend backend;
         try {
             backend = open(url);

@@ -9,6 +9,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 @Tag("tools")
@@ -55,6 +57,20 @@ class QuorumCommandIT {
             assertThat(one.out())
                     .contains("  does not answer: ")
                     .endsWith("NO QUORUM: 1 of 3 nodes count, 2 are needed\n");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"status", "init"})
+    void warnsOfEachNodeWithSnapshots(String command) {
+        try (RedisQuorum quorum = RedisQuorum.start(3)) {
+            assertThat(run("init", quorum.url()).err()).isEmpty();
+            quorum.servers().subList(0, 2).forEach(node -> node.ask("CONFIG", "SET", "save", "3600 1"));
+
+            Output output = run(command, quorum.url());
+
+            assertThat(output.code()).isEqualTo(CommandLine.ExitCode.OK);
+            assertThat(output.err().lines()).hasSize(2).allMatch(line -> line.contains("appendfsync always"));
         }
     }
 

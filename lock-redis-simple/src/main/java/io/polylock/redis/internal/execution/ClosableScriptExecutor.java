@@ -3,6 +3,7 @@ package io.polylock.redis.internal.execution;
 
 import io.polylock.redis.internal.script.Script;
 import io.polylock.spi.Deadline;
+import java.util.Optional;
 
 /** Rejects scripts after the backend was closed. Shared by the backend and all of its features. Thread-safe. */
 public final class ClosableScriptExecutor implements ScriptExecutor {
@@ -36,6 +37,11 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
         requireOpen();
         return executor.run(call, queue, deadline);
+    }
+
+    @Override
+    public Optional<String> setting(String name, Deadline deadline) {
+        return executor.setting(name, deadline);
     }
 
     /** The executor without the check, for cleanup that other managers depend on, and for its loss listener. */

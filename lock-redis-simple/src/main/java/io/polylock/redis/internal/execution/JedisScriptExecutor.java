@@ -11,11 +11,13 @@ import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -66,6 +68,14 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         } finally {
             reply.cancel(true); // ends the worker's wait for a connection, or for the client's next attempt
         }
+    }
+
+    @Override
+    public Optional<String> setting(String name, Deadline deadline) {
+        CompletableFuture<Optional<String>> value = new CompletableFuture<>();
+        boolean started = threads.tryExecute("client", () -> value.complete(new SettingQuery(name).through(client)));
+        return threads.await(value, started ? threads.remaining(deadline) : Duration.ZERO)
+                .orElseThrow(() -> RequestFailures.noTimeLeft(place()));
     }
 
     public UnifiedJedis client() {

@@ -14,6 +14,7 @@ import io.polylock.spi.support.BackendThreads;
 import io.polylock.spi.support.BatchedRequest;
 import io.polylock.spi.support.RequestQueue;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -102,6 +103,11 @@ public final class PooledScriptExecutor implements NodeExecutor {
     @Override
     public Object query(CommandArguments command, Deadline deadline) {
         return withConnection(deadline, connection -> connection.exchange(command, deadline));
+    }
+
+    @Override
+    public Optional<String> setting(String name, Deadline deadline) {
+        return new SettingQuery(name).on(pool, deadline);
     }
 
     @Override

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import io.polylock.LockBackendException;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
+import java.util.Optional;
 
 /** Runs Lua scripts on Redis. Thread-safe. */
 public interface ScriptExecutor extends AutoCloseable {
@@ -16,6 +18,15 @@ public interface ScriptExecutor extends AutoCloseable {
      * one pool of connections calls it.
      */
     default void setLossListener(Runnable listener) {}
+
+    /**
+     * Reads a setting by CONFIG GET. Returns empty if the server does not tell it, or if there are several servers.
+     *
+     * @throws LockBackendException if there was no connection or no time
+     */
+    default Optional<String> setting(String name, Deadline deadline) {
+        return Optional.empty();
+    }
 
     /** The address of the server, for messages. */
     String place();

@@ -2,6 +2,7 @@
 package io.polylock.redis.internal.feature;
 
 import io.polylock.redis.internal.execution.ScriptExecutor;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Memory;
 import io.polylock.spi.OwnerToken;
@@ -15,10 +16,12 @@ public final class RedisQuorumMember implements QuorumMember {
 
     private final RedisOperations operations;
     private final ScriptExecutor executor;
+    private final PersistenceWarning persistence;
 
     public RedisQuorumMember(RedisOperations operations, ScriptExecutor executor) {
         this.operations = operations;
         this.executor = executor;
+        this.persistence = new PersistenceWarning(executor);
     }
 
     @Override
@@ -31,9 +34,13 @@ public final class RedisQuorumMember implements QuorumMember {
         return operations.confirm(request, incarnation, token, maxSkew).run(executor);
     }
 
+    /** Also checks the persistence, because a quorum calls this only in the background and for an operator. */
     @Override
     public Memory memory(Duration answerWithin) {
-        return operations.memory(answerWithin).run(executor);
+        Deadline deadline = Deadline.in(answerWithin);
+        Memory memory = operations.memory(answerWithin).run(executor);
+        persistence.check(deadline);
+        return memory;
     }
 
     @Override
