@@ -63,6 +63,9 @@ final class RedisUrl {
         if (sockets.isPresent() && !isEncrypted()) {
             throw new IllegalArgumentException("a socket factory for TLS needs a URL with TLS, such as rediss://host");
         }
+        if (isEncrypted()) {
+            known.add(UrlOptions.VERIFY_HOST);
+        }
         if (isEncrypted() && sockets.isEmpty()) {
             known.addAll(UrlOptions.TLS);
         }
@@ -197,7 +200,10 @@ final class RedisUrl {
     }
 
     private Optional<Tls> tls(Optional<SSLSocketFactory> sockets) {
-        return isEncrypted() ? Optional.of(new Tls(store("trustStore"), store("keyStore"), sockets)) : Optional.empty();
+        Tls.Check check = given.verifiesHost() ? Tls.Check.AUTHORITY_AND_HOST : Tls.Check.AUTHORITY;
+        return isEncrypted()
+                ? Optional.of(new Tls(store("trustStore"), store("keyStore"), sockets, check))
+                : Optional.empty();
     }
 
     private Optional<Tls.Store> store(String name) {

@@ -67,6 +67,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.RedisClusterClient;
+import redis.clients.jedis.util.PrefixedKeyArgumentPreProcessor;
 
 /** A backend on a cluster while slots move and nodes fail. */
 @Tag("failover")
@@ -116,6 +117,41 @@ class RedisClusterIT {
 
     private static String name(int number) {
         return "lock-" + number;
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // applications may still use one
+    void refusesAKeyPreprocessorThatSeparatesTheKeysOfALock() {
+        RedisServer seed = cluster.masters().get(0);
+        try (RedisClusterClient client = RedisClusterClient.builder()
+                        .nodes(Set.of(new HostAndPort(seed.host(), seed.port())))
+                        .keyPreProcessor(new PrefixedKeyArgumentPreProcessor("shop:"))
+                        .build();
+                LockBackend given = RedisLockBackend.of(client)) {
+            assertThatThrownBy(() -> given.tryAcquire(fresh(NAME).withAnswerWithin(LONG)))
+                    .hasMessageContainingAll("key preprocessor", "hash tag");
+        }
+    }
+
+    /** The plain URL leads to one node, which refuses a script on several slots as Redis Enterprise does. */
+    @Test
+    void listsTheLocksOfAServerThatRefusesScriptsAcrossSlots() {
+        RedisServer node = cluster.ownerOf(RedisKeys.INCARNATION);
+        List<String> names = IntStream.range(0, 30)
+                .mapToObj(number -> "job/" + number)
+                .filter(name -> cluster.ownerOf("lock:" + name).equals(node))
+                .toList();
+        try (LockBackend plain = open(node.url())) {
+            names.forEach(name -> token(plain.tryAcquire(fresh(name).withAnswerWithin(LONG))));
+
+            assertThat(plain.feature(Inspection.class)
+                            .orElseThrow()
+                            .list(Optional.empty(), 100, LONG)
+                            .holders())
+                    .hasSameSizeAs(names)
+                    .hasSizeGreaterThan(1)
+                    .allMatch(holder -> holder.fencingToken().isPresent());
+        }
     }
 
     @Test

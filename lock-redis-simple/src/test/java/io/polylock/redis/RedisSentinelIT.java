@@ -167,6 +167,15 @@ class RedisSentinelIT {
 
     /** It accepts writes as a master until a sentinel demotes it, and would grant locks that are held. */
     @Test
+    void aPlainUrlToASentinelNamesTheRightScheme() {
+        try (LockBackend plain =
+                LockBackend.open(BackendUrl.parse(sentinels.sentinels().get(0).url()))) {
+            assertThat(failure(() -> plain.tryAcquire(fresh(NAME).withAnswerWithin(LIMIT))))
+                    .hasMessageEndingWith("if it is a sentinel, use redis+sentinel://host:port/service");
+        }
+    }
+
+    @Test
     void aMasterThatRestartedWithoutDataGetsNoRequest() {
         LockRequest held = fresh(NAME, LIMIT.multipliedBy(2));
         token(backend.tryAcquire(held));

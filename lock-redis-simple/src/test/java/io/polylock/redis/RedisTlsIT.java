@@ -9,6 +9,7 @@ import static io.polylock.servers.testing.TestRequests.contended;
 import static io.polylock.servers.testing.TestRequests.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -174,8 +175,20 @@ class RedisTlsIT {
         try (RedisServer another = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(others))) {
             assertThat(failure(another.url()))
                     .hasMessageContaining("its certificate is for another host: ")
-                    .hasMessageContaining("127.0.0.1");
+                    .hasMessageContainingAll("127.0.0.1", "verifyHost=false", "pose as this server");
+            try (LockBackend backend = open(another.url() + "&verifyHost=false")) {
+                token(backend.tryAcquire(fresh("unverified")));
+            }
         }
+    }
+
+    @Test
+    void verifiesTheAuthorityAlsoWithoutTheHost() {
+        assertThat(failure("rediss://" + place(server) + "?verifyHost=false"))
+                .hasMessageContaining("not signed by a trusted authority");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> open(server.url() + "&verifyHost=no"))
+                .withMessage("option 'verifyHost' must be true or false");
     }
 
     @Test

@@ -90,8 +90,18 @@ class RedissonTlsIT {
         try (RedisServer another = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(others))) {
             assertThat(failure(another.url() + "&" + CONNECT_TIMEOUT))
                     .hasMessageContaining(": its certificate is for another host: ")
-                    .hasMessageContaining("127.0.0.1");
+                    .hasMessageContainingAll("127.0.0.1", "verifyHost=false");
+            try (LockBackend backend =
+                    new RedissonFixture().open(another.url() + "&verifyHost=false&" + CONNECT_TIMEOUT)) {
+                token(backend.tryAcquire(fresh(NAME).withAnswerWithin(LIMIT)));
+            }
         }
+    }
+
+    @Test
+    void theAuthorityIsVerifiedAlsoWithoutTheHost() {
+        assertThat(failure("rediss://" + place(server) + "?verifyHost=false&" + CONNECT_TIMEOUT))
+                .hasMessageContaining("not signed by a trusted authority");
     }
 
     @Test

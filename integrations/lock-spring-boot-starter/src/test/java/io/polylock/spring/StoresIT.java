@@ -2,7 +2,10 @@
 package io.polylock.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.lettuce.core.SslVerifyMode;
+import io.polylock.LockManager;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
@@ -24,6 +28,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.LettuceClientConfigurationBuilderCustomizer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -153,6 +158,38 @@ class StoresIT {
                         StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
                         Set<String> keys = context.getBean(Orders.class).with(42, () -> template.keys("*"));
                         assertThat(keys).contains("a&b:orders/42");
+                    });
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("gate")
+    void verifiesTheHostOnlyIfLettuceDoes(SslVerifyMode mode) {
+        TestCertificates certificates = TestCertificates.createFor("dns:elsewhere.invalid");
+        try (RedisServer redis = RedisServer.start(RedisServerOptions.DEFAULTS.withTls(certificates))) {
+            new ApplicationContextRunner()
+                    .withConfiguration(AutoConfigurations.of(
+                            PolylockAutoConfiguration.class,
+                            DataRedisAutoConfiguration.class,
+                            SslAutoConfiguration.class))
+                    .withBean(
+                            LettuceClientConfigurationBuilderCustomizer.class,
+                            () -> builder -> builder.useSsl().verifyPeer(mode))
+                    .withPropertyValues(
+                            Application.PATIENT_REQUESTS,
+                            "spring.data.redis.host=127.0.0.1",
+                            "spring.data.redis.port=" + URI.create(redis.url()).getPort(),
+                            "spring.data.redis.ssl.bundle=redis",
+                            "spring.ssl.bundle.jks.redis.truststore.location=file:" + certificates.trustStore(),
+                            "spring.ssl.bundle.jks.redis.truststore.password=" + TestCertificates.PASSWORD)
+                    .run(context -> {
+                        LockManager locks = context.getBean(LockManager.class);
+                        if (mode == SslVerifyMode.FULL) {
+                            assertThatThrownBy(locks.lock("job")::tryAcquire).hasMessageContaining("for another host");
+                        } else {
+                            locks.lock("job").tryAcquire().orElseThrow().close();
+                        }
                     });
         }
     }

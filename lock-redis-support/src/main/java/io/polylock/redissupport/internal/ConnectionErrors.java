@@ -20,6 +20,9 @@ public final class ConnectionErrors {
     private static final Pattern REFUSED_CLIENT =
             Pattern.compile("alert.*(certificate|unknown_ca|access_denied|handshake_failure)");
 
+    private static final String OTHER_HOST = "; use a name that it contains, or put verifyHost=false into the URL,"
+            + " which lets every holder of a certificate of the same authority pose as this server";
+
     private ConnectionErrors() {}
 
     /**
@@ -43,7 +46,8 @@ public final class ConnectionErrors {
         if (causes.has(CertificateException.class)) {
             // the check of the host throws this class itself, and the other checks throw subclasses
             boolean isForAnotherHost = causes.root().getClass() == CertificateException.class;
-            return Optional.of("its certificate is " + (isForAnotherHost ? "for another host: " : "invalid: ") + text);
+            return Optional.of("its certificate is "
+                    + (isForAnotherHost ? "for another host: " + text + OTHER_HOST : "invalid: " + text));
         }
         String refusal = "it refused the TLS handshake, and may require a valid client certificate (option keyStore): ";
         return REFUSED_CLIENT.matcher(text).find() ? Optional.of(refusal + text) : Optional.empty();

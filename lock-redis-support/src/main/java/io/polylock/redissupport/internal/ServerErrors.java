@@ -5,6 +5,7 @@ import io.polylock.LockBackendException.Outcome;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +33,8 @@ public final class ServerErrors {
     /** Redis before 7.2 names only the script and the line that it refused. */
     private static final Pattern LINE =
             Pattern.compile("([0-9a-f]{40})\\b.*?@user_script: ?([0-9]{1,4})", Pattern.DOTALL);
+
+    private static final Set<String> UNKNOWN_TO_SENTINELS = Set.of("EVAL", "EVALSHA", "SELECT", "CLUSTER");
 
     private static final Map<String, Meaning> BY_CODE = Map.ofEntries(
             entry("LOADING", Outcome.NOT_APPLIED, "is loading its data"),
@@ -62,13 +65,16 @@ public final class ServerErrors {
     private final String keys;
     private final String channels;
     private final String unnamedCommands;
+    private final String sentinels;
 
     /**
      * @param keys the rule that permits the keys of locks
      * @param channels the rule that permits their channels
      * @param unnamedCommands the rules for commands that a script calls by a variable
+     * @param sentinels the way to open locks through sentinels
      */
-    public ServerErrors(String keys, String channels, String unnamedCommands) {
+    public ServerErrors(String keys, String channels, String unnamedCommands, String sentinels) {
+        this.sentinels = sentinels;
         this.keys = keys;
         this.channels = channels;
         this.unnamedCommands = unnamedCommands;
@@ -103,7 +109,11 @@ public final class ServerErrors {
         if (NOT_KNOWN.matcher(error).find()) {
             return Optional.of("does not support a command that locks need"
                     + command(error)
-                            .map(name -> ": " + name.toUpperCase(Locale.ROOT))
+                            .map(name -> name.toUpperCase(Locale.ROOT))
+                            .map(name -> ": " + name
+                                    + (UNKNOWN_TO_SENTINELS.contains(name)
+                                            ? "; if it is a sentinel, use " + sentinels
+                                            : ""))
                             .orElse(""));
         }
         String text = PREFIX.matcher(error).replaceFirst("");

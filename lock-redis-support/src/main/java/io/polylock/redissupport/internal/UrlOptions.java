@@ -11,6 +11,8 @@ public record UrlOptions(BackendUrl url) {
     public static final int LARGEST_DATABASE = 65_535;
     public static final Set<String> TLS = Set.of("trustStore", "trustStorePassword", "keyStore", "keyStorePassword");
 
+    public static final String VERIFY_HOST = "verifyHost";
+
     public Optional<String> text(String name) {
         return Optional.ofNullable(url.options().get(name));
     }
@@ -29,6 +31,15 @@ public record UrlOptions(BackendUrl url) {
                     "option 'clientName' must be 1 to 255 visible ASCII characters without blanks");
         }
         return text("clientName");
+    }
+
+    /** Returns whether the certificate of a server must contain its host. */
+    public boolean verifiesHost() {
+        String value = text(VERIFY_HOST).orElse("true");
+        if (!value.matches("true|false")) {
+            throw new IllegalArgumentException("option '" + VERIFY_HOST + "' must be true or false");
+        }
+        return value.equals("true");
     }
 
     /** The path of a trust store or key store. */

@@ -43,7 +43,14 @@ public final class Tls {
     private final Optional<Store> trustStore;
     private final Optional<Store> keyStore;
     private final Optional<SSLSocketFactory> sockets;
+    private final Check check;
     private volatile Optional<SSLSocketFactory> factory;
+
+    /** What is checked in the certificate of a server. */
+    public enum Check {
+        AUTHORITY,
+        AUTHORITY_AND_HOST
+    }
 
     /** A PKCS12 or JKS file with certificates or keys. */
     public record Store(String path, Optional<String> password) {
@@ -65,7 +72,8 @@ public final class Tls {
      * @param keyStore the client certificate and its key, for servers that require one
      * @param sockets if present, it replaces both stores
      */
-    public Tls(Optional<Store> trustStore, Optional<Store> keyStore, Optional<SSLSocketFactory> sockets) {
+    public Tls(Optional<Store> trustStore, Optional<Store> keyStore, Optional<SSLSocketFactory> sockets, Check check) {
+        this.check = check;
         this.trustStore = trustStore;
         this.keyStore = keyStore;
         this.sockets = sockets;
@@ -73,16 +81,18 @@ public final class Tls {
     }
 
     /**
-     * Performs the handshake on a connection, and checks that the certificate of the server contains its host name.
+     * Performs the handshake on a connection, and checks the certificate of the server.
      *
      * @return an encrypted socket. Closing the given one closes both without a message to the server
      */
     Socket encrypt(DeadlineSocket socket, BackendUrl.Host server) throws IOException {
         SSLSocketFactory current = factory.isPresent() ? factory.get() : readStores();
         SSLSocket secured = (SSLSocket) current.createSocket(socket, server.name(), socket.getPort(), true);
-        SSLParameters parameters = secured.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // checks the host name
-        secured.setSSLParameters(parameters);
+        if (check == Check.AUTHORITY_AND_HOST) {
+            SSLParameters parameters = secured.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            secured.setSSLParameters(parameters);
+        }
         try {
             secured.startHandshake();
         } catch (SocketTimeoutException e) {

@@ -100,11 +100,7 @@ public final class RedisInspection implements Inspection {
     }
 
     private List<Holder> holders(List<FoundLock> locks, Deadline deadline) {
-        Object reply = executor.run(
-                calls.companions(locks.stream().map(FoundLock::name).toList()), QueueKind.ACQUIRE, deadline);
-        if (!(reply instanceof List<?> companions && companions.size() == locks.size())) {
-            throw RequestFailures.unexpected(executor.place(), reply);
-        }
+        List<?> companions = companions(locks.stream().map(FoundLock::name).toList(), deadline);
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < locks.size(); i++) {
             FoundLock lock = locks.get(i);
@@ -112,5 +108,24 @@ public final class RedisInspection implements Inspection {
                     ReplyParser.holder(lock.name, lock.record, ReplyValues.text(companions.get(i)), executor.place()));
         }
         return holders;
+    }
+
+    /** Reads them one by one if the server refuses a script on keys of several slots, as Redis Enterprise does. */
+    private List<?> companions(List<LockName> names, Deadline deadline) {
+        Object reply;
+        try {
+            reply = executor.run(calls.companions(names), QueueKind.ACQUIRE, deadline);
+        } catch (LockBackendException e) {
+            if (names.size() == 1 || !String.valueOf(e.getMessage()).contains("CROSSSLOT")) {
+                throw e;
+            }
+            return names.stream()
+                    .flatMap(name -> companions(List.of(name), deadline).stream())
+                    .toList();
+        }
+        if (!(reply instanceof List<?> companions && companions.size() == names.size())) {
+            throw RequestFailures.unexpected(executor.place(), reply);
+        }
+        return companions;
     }
 }

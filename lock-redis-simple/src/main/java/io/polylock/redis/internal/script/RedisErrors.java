@@ -19,11 +19,18 @@ import redis.clients.jedis.exceptions.JedisValidationException;
 public final class RedisErrors {
 
     private static final ServerErrors SERVER_ERRORS = new ServerErrors(
-            "the keys of locks, which begin with their prefix, and ~polylock*", "&polylock:*", "+get +getex");
+            "the keys of locks, which begin with their prefix, and ~polylock*",
+            "&polylock:*",
+            "+get +getex",
+            "redis+sentinel://host:port/service");
 
     private static final String OTHER_NODE =
             "is a node of a cluster and keeps this lock, or a part of it, on another node:"
                     + " open the cluster by redis+cluster://host:port, or rediss+cluster:// for TLS";
+
+    private static final String SPLIT_BY_PREPROCESSOR =
+            "gets the keys of a lock in different slots from the client's key"
+                    + " preprocessor: give its prefix a hash tag, such as {shop}:, or use a client without one, or a URL";
 
     private RedisErrors() {}
 
@@ -43,6 +50,9 @@ public final class RedisErrors {
                     cause);
         }
         String text = String.valueOf(causes(cause).root().getMessage());
+        if (text.contains("multiple hash slots") || text.contains("same hashslot")) {
+            return failure(Outcome.REFUSED, place + " " + SPLIT_BY_PREPROCESSOR, cause);
+        }
         String reason = TlsErrors.reason(cause)
                 .or(() -> ConnectionErrors.reason(causes(cause), text))
                 .orElse(text);

@@ -30,8 +30,11 @@ import org.redisson.client.WriteRedisConnectionException;
 /** Converts failures of Redisson to exceptions with one sentence and the outcome of the request. */
 public final class RedissonErrors {
 
-    private static final ServerErrors SERVER_ERRORS =
-            new ServerErrors("the key of the lock, and ~polylock*", "&redisson_lock__channel:*", "+publish +spublish");
+    private static final ServerErrors SERVER_ERRORS = new ServerErrors(
+            "the key of the lock, and ~polylock*",
+            "&redisson_lock__channel:*",
+            "+publish +spublish",
+            "Redisson's sentinelServersConfig (redisson:file.yaml)");
 
     private RedissonErrors() {}
 

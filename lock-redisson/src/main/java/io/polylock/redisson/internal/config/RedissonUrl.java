@@ -20,6 +20,7 @@ import org.redisson.client.codec.StringCodec;
 import org.redisson.config.Config;
 import org.redisson.config.ConstantDelay;
 import org.redisson.config.SingleServerConfig;
+import org.redisson.config.SslVerificationMode;
 
 /**
  * The configuration in the URL of a Redisson client.
@@ -98,6 +99,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
         Set<String> known = new HashSet<>(OPTIONS);
         if (hasTls(url)) {
             known.addAll(UrlOptions.TLS);
+            known.add(UrlOptions.VERIFY_HOST);
         }
         url.requireOptions(known);
         Optional<String> password = url.password().filter(given -> !given.isEmpty());
@@ -123,6 +125,9 @@ public record RedissonUrl(Config config, String withoutPasswords) {
         options.text("trustStorePassword").ifPresent(server::setSslTruststorePassword);
         store(options, "keyStore").ifPresent(server::setSslKeystore);
         options.text("keyStorePassword").ifPresent(server::setSslKeystorePassword);
+        if (!options.verifiesHost()) {
+            server.setSslVerificationMode(SslVerificationMode.CA_ONLY);
+        }
         return config;
     }
 

@@ -3,6 +3,7 @@ package io.polylock.spring.internal.store;
 
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisCredentialsProvider;
+import io.lettuce.core.SslVerifyMode;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslProvider;
 import io.polylock.redis.RedisLockBackendFactory;
@@ -25,6 +26,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 import org.springframework.util.ClassUtils;
@@ -39,9 +41,8 @@ public final class RedisOfApplication {
     private final Optional<SSLSocketFactory> tls;
     private final RedisLockBackendFactory backends;
 
-    private RedisOfApplication(
-            RedisConfiguration servers, Optional<SSLSocketFactory> tls, RedisLockBackendFactory backends) {
-        this.url = RedisUrlOfApplication.of(tls.isPresent() ? "rediss" : "redis", servers);
+    private RedisOfApplication(String url, Optional<SSLSocketFactory> tls, RedisLockBackendFactory backends) {
+        this.url = url;
         this.tls = tls;
         this.backends = backends;
     }
@@ -74,7 +75,7 @@ public final class RedisOfApplication {
                 .or(() -> Optional.ofNullable(factory.getStandaloneConfiguration()))
                 .orElseThrow();
         return new RedisOfApplication(
-                servers,
+                RedisUrlOfApplication.of(factory.isUseSsl() ? "rediss" : "redis", servers),
                 factory.isUseSsl()
                         ? factory.getClientConfiguration()
                                 .getSslSocketFactory()
@@ -114,8 +115,11 @@ public final class RedisOfApplication {
                 RedisConfiguration servers = field.get(factory) instanceof RedisConfiguration given
                         ? given
                         : factory.getStandaloneConfiguration();
+                String url = RedisUrlOfApplication.of(factory.isUseSsl() ? "rediss" : "redis", servers);
                 return new RedisOfApplication(
-                        servers,
+                        factory.isUseSsl() && !verifiesHost(factory.getClientConfiguration())
+                                ? PolylockProperties.withOption(url, "verifyHost", "false")
+                                : url,
                         factory.isUseSsl() ? Optional.of(sockets(factory)) : Optional.empty(),
                         factory.getClientConfiguration()
                                 .getRedisCredentialsProviderFactory()
@@ -144,6 +148,13 @@ public final class RedisOfApplication {
                             login.hasPassword() ? login.getPassword() : new char[0]))
                     .blockOptional(PROVIDER_ANSWERS_WITHIN)
                     .orElseThrow();
+        }
+
+        @SuppressWarnings("deprecation") // the only method before Spring Boot 3.4
+        private static boolean verifiesHost(LettuceClientConfiguration client) {
+            return ClassUtils.hasMethod(LettuceClientConfiguration.class, "getVerifyMode")
+                    ? client.getVerifyMode() == SslVerifyMode.FULL
+                    : client.isVerifyPeer();
         }
 
         private static SSLSocketFactory sockets(LettuceConnectionFactory factory)
