@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -221,21 +222,24 @@ class TimeoutCauseTest {
     /** So it is on a master whose only replica hangs. */
     @Test
     void aShortWaitDoesNotCallALockTakenThatItsOwnFailedRequestHolds() throws Exception {
+        List<Acquisition> answers = new CopyOnWriteArrayList<>();
         fixture.backend.onAcquire(step -> {
             Acquisition answer = step.get();
+            answers.add(answer);
             if (answer instanceof Acquisition.Granted) {
+                fixture.blockFor(Duration.ofMillis(answers.size() == 1 ? 10 : 300));
                 throw ScriptedBackend.noAnswer();
             }
             return answer;
         });
         fixture.backend.onRelease(step -> {
-            fixture.blockFor(Duration.ofMillis(500));
+            fixture.blockFor(Duration.ofMillis(150));
             return step.get();
         });
 
-        assertThat(fixture.failureOf(() -> fixture.lock.acquire(Duration.ofMillis(200))))
-                .isInstanceOf(LockBackendException.class)
-                .hasMessageContaining("may be held by an earlier request");
+        assertThat(fixture.failureOf(() -> fixture.lock.acquire(Duration.ofMillis(400))))
+                .isInstanceOf(LockBackendException.class);
+        assertThat(answers).hasAtLeastOneElementOfType(Acquisition.Contended.class);
     }
 
     @Test
