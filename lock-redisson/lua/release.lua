@@ -20,7 +20,7 @@ if check == 'with replicas' or check == 'on master' then
     return redis.error_reply('READONLY for locks: this replica accepts writes, but its master does not get them')
   end
   replicas = check == 'with replicas' and (tonumber(string.match(facts, 'connected_slaves:(%d+)')) or -1)
-  -- A replica that has acknowledged nothing is still copying or loading the data, and cannot answer WAIT.
+  -- A replica that has acknowledged nothing may still be copying or loading the data, and then cannot answer WAIT.
   for _ in string.gmatch(replicas and facts or '', ',offset=0,') do
     replicas = replicas - 1
   end

@@ -31,7 +31,7 @@ class PersistenceWarningIT {
             assertThat(warningsOfTwoChecks(server, kind))
                     .singleElement()
                     .asString()
-                    .contains("(snapshots)", "appendfsync always", "save \"\"");
+                    .contains("(snapshots)", "appendfsync always", "save \"\"", "dump.rdb");
         }
     }
 

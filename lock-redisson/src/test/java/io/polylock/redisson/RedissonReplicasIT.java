@@ -45,8 +45,6 @@ class RedissonReplicasIT {
     void start() throws IOException {
         sentinels = RedisSentinels.start(RedisServerOptions.DEFAULTS);
         client = client(Topologies.of(sentinels));
-        sentinels.master().ask("SET", "first", "write");
-        Eventually.until(ANSWER_WITHIN, () -> !replication().contains(",offset=0,"));
     }
 
     private String replication() {

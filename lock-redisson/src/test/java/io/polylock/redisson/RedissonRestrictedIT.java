@@ -27,8 +27,6 @@ import org.junit.jupiter.api.Timeout;
 import org.redisson.Redisson;
 import org.redisson.api.NodeType;
 import org.redisson.api.RedissonClient;
-import org.redisson.api.redisnode.RedisNode;
-import org.redisson.api.redisnode.RedisNodes;
 import org.redisson.config.Config;
 import org.redisson.connection.ClientConnectionsEntry;
 import org.redisson.connection.MasterSlaveEntry;
@@ -46,12 +44,11 @@ class RedissonRestrictedIT {
 
         static Service without(String... forbidden) {
             RedisUser user = new RedisUser("locks", Optional.of("pw"), rules(forbidden));
-            RedisServerOptions options =
-                    RedisServerOptions.DEFAULTS.withUser(user).withConfigLine("repl-diskless-sync-delay 0");
+            RedisServerOptions options = RedisServerOptions.DEFAULTS.withUser(user);
             RedisServer master = RedisServer.start(options);
             RedisServer replica =
                     RedisServer.start(options.withConfigLine("replicaof " + master.host() + " " + master.port()));
-            awaitReplica(master);
+            master.awaitAcknowledgingReplicas();
             return new Service(
                     master,
                     replica,
@@ -86,21 +83,6 @@ class RedissonRestrictedIT {
 
     private static String address(RedisServer server) {
         return "redis://" + server.host() + ":" + server.port();
-    }
-
-    private static void awaitReplica(RedisServer master) {
-        Config config = new Config();
-        config.useSingleServer().setAddress(address(master)).setConnectionMinimumIdleSize(1);
-        RedissonClient admin = Redisson.create(config);
-        try {
-            until(LIMIT, () -> String.valueOf(admin.getRedisNodes(RedisNodes.SINGLE)
-                            .getInstance()
-                            .info(RedisNode.InfoSection.REPLICATION)
-                            .get("slave0"))
-                    .contains("state=online"));
-        } finally {
-            admin.shutdown();
-        }
     }
 
     @Test

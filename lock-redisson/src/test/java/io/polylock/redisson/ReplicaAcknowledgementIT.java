@@ -43,8 +43,7 @@ class ReplicaAcknowledgementIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
-    private final RedisServer master =
-            RedisServer.start(RedisServerOptions.DEFAULTS.withConfigLine("repl-diskless-sync-delay 0"));
+    private final RedisServer master = RedisServer.start(RedisServerOptions.DEFAULTS);
     private final RedisServer replica = RedisServer.start(
             RedisServerOptions.DEFAULTS.withConfigLine("replicaof " + master.host() + " " + master.port()));
     private final Jedis operator = new Jedis(master.host(), master.port());
@@ -54,7 +53,7 @@ class ReplicaAcknowledgementIT {
 
     @BeforeEach
     void connect() {
-        until(LIMIT, () -> operator.info("replication").contains("state=online"));
+        master.awaitAcknowledgingReplicas();
         Config config = new Config().setNettyThreads(2);
         config.useMasterSlaveServers()
                 .setMasterAddress(master.url())

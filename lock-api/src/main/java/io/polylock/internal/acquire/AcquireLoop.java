@@ -40,7 +40,7 @@ public final class AcquireLoop implements AcquireSteps {
     private final Waiter waiter;
     private Optional<PendingStep<Optional<LeaseHandle>>> pending = Optional.empty();
     private boolean hasAsked;
-    private boolean hasFailed;
+    private boolean hasMetOtherOwner;
     private boolean mayOvertakeUndo;
     private boolean contendedPublished;
 
@@ -116,8 +116,8 @@ public final class AcquireLoop implements AcquireSteps {
         Duration timeLimit = hasAsked
                 ? timeLimit()
                 : Durations.max(timeLimit(), waiter.origin().leastFirstTimeLimit());
+        mayOvertakeUndo = hasAsked && !hasMetOtherOwner && context.undoQueue().isPending(waiter.slot());
         hasAsked = true;
-        mayOvertakeUndo = hasFailed && context.undoQueue().awaitsAnswer(waiter.slot());
         long start = context.nanoTime();
         PendingStep<AttemptResult> attempt =
                 calls.attempt().start(sender, waiter.slot(), waiter.options(), timeLimit, attemptContext);
@@ -125,7 +125,7 @@ public final class AcquireLoop implements AcquireSteps {
                 attempt.answer(), () -> answered(withObstacle(attempt.rest().run()), timeLimit, start)));
     }
 
-    /** A request that follows a failed one of the same call may find the lock held by it, however short its timeout was. */
+    /** If a call has had only failures, the holder may be one of its own requests, however short their timeouts were. */
     private AttemptResult withObstacle(AttemptResult result) {
         return mayOvertakeUndo && result instanceof AttemptResult.Contended contended
                 ? new AttemptResult.Contended(contended.freeIn(), AttemptResult.Obstacle.OWN_REQUEST)
@@ -141,7 +141,6 @@ public final class AcquireLoop implements AcquireSteps {
 
     private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
         if (result instanceof AttemptResult.Failed failed) {
-            hasFailed = true;
             waitQueues.attemptEnded(
                     waiter, failed.after(context.nanoTime() - start, timeLimit, context.answerWithin()));
             failed.throwIfRefused();
@@ -151,7 +150,9 @@ public final class AcquireLoop implements AcquireSteps {
         if (result instanceof AttemptResult.Acquired acquired) {
             return Optional.of(acquired.lease());
         }
-        Optional<Duration> freeIn = ((AttemptResult.Contended) result).freeIn();
+        AttemptResult.Contended contended = (AttemptResult.Contended) result;
+        hasMetOtherOwner |= contended.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
+        Optional<Duration> freeIn = contended.freeIn();
         publishContended(freeIn);
         if (freeIn.isEmpty() && !waiter.slot().isRead()) {
             context.feature(ReadLeases.class).ifPresent(this::startHoldingBack);

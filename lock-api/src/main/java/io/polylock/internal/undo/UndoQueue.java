@@ -187,8 +187,8 @@ public final class UndoQueue {
         return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot) && isStuck(entry));
     }
 
-    /** Does the same as {@link #mayHold}, but also counts an undo that has just begun. */
-    public boolean awaitsAnswer(Slot slot) {
+    /** Returns whether the undo of a request that excludes a lease of this slot has no answer yet. */
+    public boolean isPending(Slot slot) {
         return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot));
     }
 

@@ -20,8 +20,9 @@ public final class ConnectionErrors {
     private static final Pattern REFUSED_CLIENT =
             Pattern.compile("alert.*(certificate|unknown_ca|access_denied|handshake_failure)");
 
-    private static final String OTHER_HOST = "; use a name that it contains, or put verifyHost=false into the URL,"
-            + " which lets every holder of a certificate of the same authority pose as this server";
+    private static final String OTHER_HOST = "; use a name that it contains, or verifyHost=false in the URL"
+            + " (sslVerificationMode CA_ONLY in a configuration of Redisson), which lets every holder of a certificate"
+            + " of the same authority pose as this server";
 
     private ConnectionErrors() {}
 

@@ -2,7 +2,6 @@
 package io.polylock.operations;
 
 import io.polylock.servers.RedisServer;
-import java.time.Duration;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -16,7 +15,7 @@ final class ReplicaDeployment implements Deployment {
     private final String url;
 
     private ReplicaDeployment(Function<ReplicaDeployment, String> format) {
-        Trial.await(Duration.ofSeconds(30), () -> replica.ask("ROLE").contains("connected"));
+        master.awaitAcknowledgingReplicas();
         this.url = format.apply(this);
     }
 

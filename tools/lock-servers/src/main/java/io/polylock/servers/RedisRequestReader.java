@@ -27,6 +27,7 @@ record RedisRequestReader(Consumer<String> commands) implements RequestReader {
             "CLIENT",
             "CLUSTER",
             "COMMAND",
+            "CONFIG",
             "ECHO",
             "HELLO",
             "INFO",

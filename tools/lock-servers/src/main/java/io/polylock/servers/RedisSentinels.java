@@ -77,6 +77,7 @@ public final class RedisSentinels implements LockServer {
             RedisSentinels sentinels =
                     new RedisSentinels(master, started.subList(1, servers), started.subList(servers, started.size()));
             sentinels.awaitComplete();
+            master.awaitAcknowledgingReplicas();
             complete = true;
             return sentinels;
         } finally {

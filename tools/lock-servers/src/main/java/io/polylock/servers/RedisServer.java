@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 
 /**
@@ -194,6 +195,22 @@ public final class RedisServer implements LockServer {
     public List<String> ask(String... words) {
         try (RedisConnection connection = connect()) {
             return connection.ask(words);
+        }
+    }
+
+    /**
+     * Waits until this master has a replica, and each replica has acknowledged a write. The Redisson backend counts no other.
+     *
+     * @throws IllegalStateException if that takes too long
+     */
+    public void awaitAcknowledgingReplicas() {
+        BooleanSupplier acknowledged = () -> {
+            ask("PUBLISH", "first", "write");
+            String replication = ask("INFO", "replication").get(0);
+            return replication.contains("state=online") && !replication.contains(",offset=0,");
+        };
+        if (!Await.slowlyWithin(LIMIT.multipliedBy(3), acknowledged)) {
+            throw new IllegalStateException("a replica of " + this + " has acknowledged nothing");
         }
     }
 

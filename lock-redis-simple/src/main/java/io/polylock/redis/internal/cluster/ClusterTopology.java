@@ -138,8 +138,8 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background. They replace the known ones only if a replica reports its own promotion,
-     * because any other node may be cut off and name a former master. Any node of the cluster tells which
-     * nodes are left, because another program may get the address of a removed one, and must not get the password.
+     * because any other node may be cut off and name a former master. Any node of the cluster updates the
+     * replicas, and makes the masters suspected that it leaves out. So the address of a removed node stops getting the password.
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
@@ -154,6 +154,8 @@ public final class ClusterTopology implements AutoCloseable {
                 suspected.addAll(missing);
                 closeExecutors(
                         node -> missing.contains(node) && !before.masters().containsKey(node));
+            } else {
+                throw ofAnotherCluster(address);
             }
         } finally {
             readLock.unlock();
@@ -219,8 +221,7 @@ public final class ClusterTopology implements AutoCloseable {
                 if (knownSlots().isOfAnotherClusterThan(read)) {
                     foreignSeeds += seeds.contains(node) ? 1 : 0;
                     if (foreignSeeds <= seeds.size() / 2) {
-                        throw new LockBackendException(
-                                Outcome.NOT_APPLIED, node(node).place() + " belongs to another cluster");
+                        throw ofAnotherCluster(node);
                     }
                     SafeLog.log(
                             Level.WARNING,
@@ -282,6 +283,10 @@ public final class ClusterTopology implements AutoCloseable {
                 .distinct()
                 .sorted(Comparator.comparing(failing::contains))
                 .toList();
+    }
+
+    private LockBackendException ofAnotherCluster(Host node) {
+        return new LockBackendException(Outcome.NOT_APPLIED, node(node).place() + " belongs to another cluster");
     }
 
     private LockBackendException withoutMaster(int slot) {

@@ -40,6 +40,9 @@ final class ReplicaWatch {
                 try {
                     topology.learnFrom(node, threads.deadlineIn(TIME_LIMIT));
                 } catch (LockBackendException e) {
+                    if (topology.knownSlots().nodes().contains(node)) {
+                        topology.suspect(node);
+                    }
                     SafeLog.log(Level.DEBUG, "a node of the cluster did not report its slots", e);
                 } finally {
                     unanswered.remove(node);

@@ -123,7 +123,7 @@ final class SlotMap {
         announced.retainAll(other.masters().keySet());
         announced.addAll(other.replicas);
         Map<Host, String> knownIds = new HashMap<>(ids);
-        other.replicas.forEach(replica -> knownIds.put(replica, other.ids.getOrDefault(replica, "")));
+        knownIds.putAll(other.ids);
         return new SlotMap(mastersBySlot, announced, knownIds);
     }
 

@@ -75,7 +75,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         CompletableFuture<Optional<String>> value = new CompletableFuture<>();
         boolean started = threads.tryExecute("client", () -> value.complete(new SettingQuery(name).through(client)));
         return threads.await(value, started ? threads.remaining(deadline) : Duration.ZERO)
-                .orElseThrow(() -> RequestFailures.noTimeLeft(place()));
+                .orElse(Optional.empty());
     }
 
     public UnifiedJedis client() {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
-import io.polylock.LockBackendException;
 import io.polylock.redis.internal.script.Script;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
@@ -19,11 +18,7 @@ public interface ScriptExecutor extends AutoCloseable {
      */
     default void setLossListener(Runnable listener) {}
 
-    /**
-     * Reads a setting by CONFIG GET. Returns empty if the server does not tell it, or if there are several servers.
-     *
-     * @throws LockBackendException if there was no connection or no time
-     */
+    /** Reads a setting by CONFIG GET. Returns empty if the server does not tell it in time, or if there are several servers. */
     default Optional<String> setting(String name, Deadline deadline) {
         return Optional.empty();
     }

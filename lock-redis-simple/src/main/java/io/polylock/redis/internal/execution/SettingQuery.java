@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.execution;
 
+import io.polylock.LockBackendException;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
-import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.spi.Deadline;
 import java.util.Optional;
 import redis.clients.jedis.BuilderFactory;
@@ -18,18 +18,20 @@ import redis.clients.jedis.exceptions.JedisException;
 record SettingQuery(String name) {
 
     Optional<String> on(ConnectionPool pool, Deadline deadline) {
-        RedisConnection connection = pool.borrow(deadline);
+        RedisConnection connection;
+        try {
+            connection = pool.borrow(deadline);
+        } catch (LockBackendException noConnection) {
+            return Optional.empty();
+        }
         Optional<String> value;
         try {
             value = valueIn(connection.exchange(command(), deadline));
         } catch (JedisDataException forbidden) {
             value = Optional.empty();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException closedOrIgnoredByAProxy) {
             pool.discard(connection);
-            if (RedisErrors.isTimeout(e)) {
-                throw RedisErrors.noAnswer(pool.place(), e);
-            }
-            return Optional.empty(); // a proxy may close the connection instead
+            return Optional.empty();
         }
         pool.release(connection);
         return value;

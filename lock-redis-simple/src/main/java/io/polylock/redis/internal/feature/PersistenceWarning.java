@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.feature;
 
-import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class PersistenceWarning {
 
+    private static final Duration TIME_OF_A_QUERY = Duration.ofSeconds(1);
+
     private final ScriptExecutor executor;
     private final AtomicBoolean checked = new AtomicBoolean();
 
@@ -22,24 +24,24 @@ final class PersistenceWarning {
         this.executor = executor;
     }
 
-    /** Reads the settings, unless they have been read. A server that does not tell them causes no warning. */
+    /** Reads the settings at the first call that has enough time. A server that does not tell them causes no warning. */
     void check(Deadline deadline) {
-        if (checked.compareAndSet(false, true)) {
-            try {
-                unsafeSetting(deadline).ifPresent(this::warn);
-            } catch (LockBackendException noTime) {
-                checked.set(false);
-            }
+        if (deadline.remainingNanos() >= TIME_OF_A_QUERY.toNanos() && checked.compareAndSet(false, true)) {
+            unsafeSetting(deadline).ifPresent(this::warn);
         }
     }
 
+    private Optional<String> setting(String name, Deadline deadline) {
+        return executor.setting(name, deadline.within(TIME_OF_A_QUERY));
+    }
+
     private Optional<String> unsafeSetting(Deadline deadline) {
-        return executor.setting("appendonly", deadline)
+        return setting("appendonly", deadline)
                 .flatMap(appendOnly -> appendOnly.equals("yes")
-                        ? executor.setting("appendfsync", deadline)
+                        ? setting("appendfsync", deadline)
                                 .filter(policy -> !policy.equals("always"))
                                 .map(policy -> "appendfsync " + policy)
-                        : executor.setting("save", deadline)
+                        : setting("save", deadline)
                                 .filter(times -> !times.isEmpty())
                                 .map(times -> "snapshots"));
     }
@@ -48,6 +50,7 @@ final class PersistenceWarning {
         SafeLog.log(
                 Level.WARNING,
                 executor.place() + " may forget locks unnoticed in a crash, so that its quorum grants them twice ("
-                        + setting + "): set appendonly yes and appendfsync always, or appendonly no and save \"\"");
+                        + setting
+                        + "): set appendonly yes and appendfsync always, or set appendonly no and save \"\" and delete dump.rdb");
     }
 }

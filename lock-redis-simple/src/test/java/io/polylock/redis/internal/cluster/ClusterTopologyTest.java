@@ -14,6 +14,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.BackendUrl.Host;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -126,6 +127,35 @@ class ClusterTopologyTest {
         assertThat(cluster.topology.trustedMaster(SLOT)).isEmpty();
         assertThat(master()).isEqualTo(C);
         assertThat(queriesAfterAWhile()).containsOnly(B, C);
+    }
+
+    @Test
+    void asksTheHostsOfTheUrlAfterItsOnlyMasterHasLeft() {
+        Host former = new Host("former", OptionalInt.of(1));
+        cluster.report(slots("", former), A, B, C, former);
+        assertThat(master()).isEqualTo(former);
+
+        cluster.report(slots("", A), A, B, C);
+        cluster.silence(former);
+
+        assertThat(queriesAfterAWhile()).isNotEmpty().doesNotContain(former);
+        assertThat(master()).isEqualTo(A);
+        assertThat(cluster.queries).doesNotContain(former);
+    }
+
+    /** Redis makes a master that has given away its last slot a replica. */
+    @Test
+    void stopsAskingAMasterThatWasReshardedAndThenRemoved() {
+        Host former = new Host("former", OptionalInt.of(1));
+        cluster.report(slots("", former), A, B, C, former);
+        assertThat(master()).isEqualTo(former);
+        cluster.report(slots("", A, former), A, B, C, former);
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        cluster.report(slots("", A), A, B, C);
+        cluster.silence(former);
+
+        assertThat(queriesAfterAWhile()).isNotEmpty().doesNotContain(former);
     }
 
     @Test

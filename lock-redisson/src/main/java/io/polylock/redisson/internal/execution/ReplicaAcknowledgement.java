@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /**
  * Runs the scripts that grant or renew a lease, and waits until a replica has acknowledged it. Without the acknowledgement a
  * failover could lose the lease. Applies only if the client's setting {@code checkLockSyncedSlaves} is on and the master has a
- * replica. One that is still copying the data does not count, because it cannot acknowledge. Thread-safe.
+ * replica. A replica counts only after its first acknowledgement, because it may be copying the data until then. Thread-safe.
  *
  * <ol>
  *   <li>If the master is known to have replicas, the scripts of a batch and one {@code WAIT} are sent together.
