@@ -57,8 +57,9 @@ class RedirectedAcknowledgementIT {
                 List<LockRequest> leases = NAMES.stream()
                         .map(name -> fresh(name).withAnswerWithin(LIMIT))
                         .toList();
+                leases.forEach(lease -> granted(backend, lease));
+                cluster.masters().forEach(RedisServer::awaitAcknowledgingReplicas);
                 for (LockRequest lease : leases) {
-                    granted(backend, lease);
                     assertThat(backend.renew(lease)).isEqualTo(Ownership.HELD);
                 }
                 Sharding sharding = backend.feature(Sharding.class).orElseThrow();

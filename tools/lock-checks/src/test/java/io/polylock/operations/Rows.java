@@ -47,7 +47,7 @@ final class Rows {
                 plain.killed(Expected.noHarm(15).losingGrants(2)),
                 plain.cutOff(Expected.noHarm(5).losingGrants(12).andAllOfTheCutOffClient()),
                 plain.replicaRestarts(Expected.noHarm(5)),
-                one.planned(Expected.noHarm(5).losingGrants(4)),
+                one.planned(Expected.noHarm(10).losingGrants(4)),
                 one.killed(Expected.noHarm(15).losingReleases(2)),
                 one.cutOff(Expected.noHarm(15).losingReleases(2)),
                 all.planned(Expected.noHarm(20).losingReleases(4)));
