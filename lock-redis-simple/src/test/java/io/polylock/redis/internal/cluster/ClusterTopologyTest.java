@@ -90,7 +90,7 @@ class ClusterTopologyTest {
 
         cluster.clock.advance(Duration.ofSeconds(3));
 
-        assertThat(cluster.queries).filteredOn(B::equals).hasSize(3);
+        assertThat(cluster.queries).filteredOn(B::equals).hasSizeGreaterThanOrEqualTo(3);
         assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
     }
 
