@@ -2,6 +2,7 @@
 package io.polylock.internal.concurrent;
 
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,11 +15,16 @@ public final class CallerLoader {
 
     /** Runs a task on the current thread, with the class loader of the caller. */
     public void run(Runnable task) {
+        accept(Runnable::run, task);
+    }
+
+    /** Does the same with an argument. Allocates nothing, so that a full heap cannot keep a loss action from starting. */
+    public <T> void accept(Consumer<? super T> action, T argument) {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
         thread.setContextClassLoader(loader);
         try {
-            task.run();
+            action.accept(argument);
         } finally {
             thread.setContextClassLoader(before);
         }

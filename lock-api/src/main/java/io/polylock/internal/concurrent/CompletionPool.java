@@ -8,8 +8,8 @@ import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -70,7 +70,10 @@ public final class CompletionPool implements Executor {
     private final int threads;
     private final Executor pool;
     private final Executor sparePool;
-    private final Queue<Task> waiting = new ConcurrentLinkedQueue<>();
+
+    /** Not a lock-free queue, which can run out of memory after it has added or removed a task. */
+    private final Queue<Task> waiting = new LinkedBlockingDeque<>();
+
     private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger spareThreads = new AtomicInteger();
     private final AtomicBoolean checkPlanned = new AtomicBoolean();
@@ -90,7 +93,7 @@ public final class CompletionPool implements Executor {
         Task task = new Task(action, clock.nanoTime());
         boolean mustWait = unfinished.incrementAndGet() > threads;
         Runnable start = FullHeap.repeating(() -> {
-            pool.execute(() -> run(task));
+            pool.execute(FullHeap.repeating(() -> run(task)));
             if (mustWait) {
                 planCheck();
             }

@@ -50,6 +50,11 @@ public final class ActiveLease {
     private static final AtomicLong LAST_ID = new AtomicLong();
     private static final int STEPS_BEFORE_ACTIONS = 2;
 
+    static {
+        // The first run loads and links classes. In a full heap that would lose a notice, or leave LossCause unusable.
+        isolated(cause -> {}, LossCause.EXPIRED, "").run();
+    }
+
     private final long id = LAST_ID.incrementAndGet();
     private final Slot slot;
     private final OptionalLong fencingToken;
@@ -250,7 +255,7 @@ public final class ActiveLease {
             try {
                 reportStep(loss.get(), step);
                 step++;
-            } catch (OutOfMemoryError e) {
+            } catch (VirtualMachineError e) {
                 FullHeap.pauseOrThrow(e);
             }
         }
@@ -275,9 +280,13 @@ public final class ActiveLease {
     }
 
     private void runLossAction(Consumer<? super LossCause> action, LossCause cause) {
-        String message = "a loss action of lock '" + slot.lockName() + "' failed";
+        context.callbackPool()
+                .execute(isolated(action, cause, "a loss action of lock '" + slot.lockName() + "' failed"));
+    }
+
+    private static Runnable isolated(Consumer<? super LossCause> action, LossCause cause, String failure) {
         Runnable step = () -> action.accept(cause);
-        context.callbackPool().execute(() -> BestEffort.isolate(Level.WARNING, message, step));
+        return () -> BestEffort.isolate(Level.WARNING, failure, step);
     }
 
     void end() {

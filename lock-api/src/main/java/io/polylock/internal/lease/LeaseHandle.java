@@ -75,7 +75,7 @@ public final class LeaseHandle implements Lease {
     public void onLost(Consumer<? super LossCause> action) {
         Objects.requireNonNull(action, "action");
         CallerLoader caller = new CallerLoader();
-        lease.onLost(cause -> caller.run(() -> action.accept(cause)));
+        lease.onLost(cause -> caller.accept(action, cause));
     }
 
     public Optional<LossCause> lossCause() {

@@ -25,7 +25,7 @@ public final class FullHeap {
         while (reserve.get() == null) {
             try {
                 renewReserve();
-            } catch (OutOfMemoryError e) {
+            } catch (VirtualMachineError e) {
                 pauseOrThrow(e);
             }
         }
@@ -48,7 +48,7 @@ public final class FullHeap {
             try {
                 task.run();
                 return;
-            } catch (OutOfMemoryError e) {
+            } catch (VirtualMachineError e) {
                 pauseOrThrow(e);
             }
         }
@@ -59,22 +59,24 @@ public final class FullHeap {
         while (true) {
             try {
                 return task.get();
-            } catch (OutOfMemoryError e) {
+            } catch (VirtualMachineError e) {
                 pauseOrThrow(e);
             }
         }
     }
 
     /** Returns after a pause if the heap is the cause. */
-    public static void pauseOrThrow(OutOfMemoryError error) {
+    public static void pauseOrThrow(VirtualMachineError error) {
         if (!pauseAfter(error)) {
             throw error;
         }
     }
 
     /** Pauses and returns true if the heap is the cause. */
-    public static boolean pauseAfter(OutOfMemoryError error) {
-        String message = error.getMessage();
+    public static boolean pauseAfter(VirtualMachineError error) {
+        // The JDK wraps the error if it occurs in the first use of a lambda.
+        Throwable cause = error instanceof InternalError ? error.getCause() : error;
+        String message = cause instanceof OutOfMemoryError ? cause.getMessage() : null;
         for (String known : MESSAGES) {
             if (message != null && message.startsWith(known)) {
                 LockSupport.parkNanos(PAUSE_NANOS);
@@ -86,7 +88,7 @@ public final class FullHeap {
 
     static {
         // Links what a failure needs, because linking allocates too.
-        var unused = pauseAfter(new OutOfMemoryError(""));
+        var unused = pauseAfter(new InternalError(new OutOfMemoryError("")));
         LockSupport.parkNanos(0);
         renewReserve();
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.logging.Logger;
 import java.util.stream.IntStream;
 
@@ -57,11 +58,13 @@ final class TroubledJvm {
     }
 
     private void fillTheHeap() throws InterruptedException {
-        Map<Lease, CompletableFuture<LossCause>> notices = new HashMap<>();
+        Map<Lease, AtomicInteger> notices = new HashMap<>();
         for (int i = 0; i < 20; i++) {
             Lease lease = hold("job/" + i, Duration.ofMillis(600 + 150L * i));
-            CompletableFuture<LossCause> notice = new CompletableFuture<>();
-            lease.onLost(notice::complete);
+            AtomicInteger notice = new AtomicInteger(-1);
+            Consumer<LossCause> action = cause -> notice.incrementAndGet();
+            action.accept(LossCause.EXPIRED); // its first run allocates, and an action that fails is not repeated
+            lease.onLost(action);
             notices.put(lease, notice);
         }
         awaitRenewals(hold("before", TTL));
@@ -70,7 +73,7 @@ final class TroubledJvm {
         }
         renewals.clear();
         Eventually.until(PATIENCE, () -> notices.entrySet().stream()
-                .allMatch(each -> each.getValue().isDone()
+                .allMatch(each -> each.getValue().get() == 1
                         || renewalsOf(each.getKey().lockName()).get() >= 2));
     }
 
