@@ -393,9 +393,9 @@ final class LifeCycleMutants {
         }
     }
 
-    /** A task of the pool runs its action only once, so the mutant takes that from the record that the task has captured. */
+    /** A task of the pool runs its action only once, so the mutant takes that from the record inside the task. */
     private static Runnable actionOf(Runnable task) {
-        return (Runnable) fieldOf(fieldOf(task, Record.class), Runnable.class);
+        return (Runnable) fieldOf(fieldOf(fieldOf(task, Runnable.class), Record.class), Runnable.class);
     }
 
     private static Object fieldOf(Object owner, Class<?> type) {
