@@ -94,7 +94,11 @@ final class RunningShop implements AutoCloseable {
     }
 
     static void onOtherThread(Runnable work) {
-        CompletableFuture.runAsync(work, task -> new Thread(task).start()).join();
+        inBackground(work).join();
+    }
+
+    static CompletableFuture<Void> inBackground(Runnable work) {
+        return CompletableFuture.runAsync(work, task -> new Thread(task).start());
     }
 
     @Override
