@@ -3,6 +3,7 @@ package io.polylock.spring;
 
 import static io.polylock.jdbc.ClaimRefusedException.Reason.STALE_SNAPSHOT;
 import static io.polylock.spring.RunningShop.assertRefused;
+import static io.polylock.spring.RunningShop.inBackground;
 import static io.polylock.spring.RunningShop.onOtherThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -12,10 +13,15 @@ import static org.springframework.transaction.TransactionDefinition.PROPAGATION_
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
+import io.polylock.jdbc.ClaimRefusedException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -24,6 +30,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Transactions, savepoints and callbacks within a transaction that has claimed a row. */
 record FencedInnerTransactions(RunningShop shop) {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     void innerTransactionsUseTheRowOfTheirCaller() {
         long before = shop.count();
@@ -56,6 +64,60 @@ record FencedInnerTransactions(RunningShop shop) {
                             })));
                     shop.methods.required(shop::increment);
                 }));
+    }
+
+    void aRefusedCallerMakesNoOtherSnapshotStale() {
+        CompletableFuture<Boolean> hasRead = new CompletableFuture<>();
+        CompletableFuture<Boolean> isRefused = new CompletableFuture<>();
+        List<CompletableFuture<Void>> next = new ArrayList<>();
+        assertRefused(
+                STALE_SNAPSHOT,
+                () -> shop.repeatableRead(() -> {
+                    shop.read();
+                    onOtherThread(() -> shop.methods.required(shop::increment));
+                    next.add(inBackground(() -> shop.repeatableRead(() -> {
+                        shop.read();
+                        hasRead.complete(true);
+                        assertThat(isRefused).succeedsWithin(PATIENCE);
+                        pay();
+                    })));
+                    assertThat(hasRead).succeedsWithin(PATIENCE);
+                    pay();
+                }));
+        isRefused.complete(true);
+
+        assertThat(next.get(0)).succeedsWithin(PATIENCE);
+    }
+
+    /** All callers have read before the first one pays. A refusal needs the commit of another caller, which bounds the attempts. */
+    void aRetryRepeatsNoInnerTransaction() {
+        int calls = 8;
+        long before = shop.count();
+        Phaser haveRead = new Phaser(calls);
+        Runnable call = () -> {
+            for (int attempt = 0; attempt < calls; attempt++) {
+                Runnable afterRead = attempt == 0 ? haveRead::arriveAndAwaitAdvance : () -> {};
+                try {
+                    shop.repeatableRead(() -> {
+                        shop.read();
+                        afterRead.run();
+                        pay();
+                    });
+                    return;
+                } catch (ClaimRefusedException refused) {
+                    assertThat(refused.reason()).isEqualTo(STALE_SNAPSHOT);
+                }
+            }
+            throw new AssertionError("each attempt was refused");
+        };
+
+        assertThat(Stream.generate(() -> inBackground(call)).limit(calls).toList())
+                .allSatisfy(each -> assertThat(each).succeedsWithin(PATIENCE));
+        assertThat(shop.count()).as("payments").isEqualTo(before + calls);
+    }
+
+    private void pay() {
+        shop.methods.required(() -> shop.requiresNew(shop::increment));
     }
 
     /** The failed rollback of the caller would hide an assertion error of its work, so the work only records. */

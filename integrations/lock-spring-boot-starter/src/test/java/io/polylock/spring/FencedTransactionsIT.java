@@ -37,6 +37,8 @@ class FencedTransactionsIT {
                 new FenceRefusals(shop).aBusyRowEndsTheWait();
                 new FencedInnerTransactions(shop).innerTransactionsUseTheRowOfTheirCaller();
                 new FencedInnerTransactions(shop).theCommitOfAnInnerTransactionOutlastsARollback();
+                new FencedInnerTransactions(shop).aRetryRepeatsNoInnerTransaction();
+                new FencedInnerTransactions(shop).aRefusedCallerMakesNoOtherSnapshotStale();
                 new FencedInnerTransactions(shop).anInnerTransactionRollsBackIfItsCallerHasLostTheRow();
                 new FenceRefusals(shop).sharedLeasesAndReadOnlyTransactionsClaimNothing();
                 new FencedInnerTransactions(shop).callbacksClaimAgain();
