@@ -177,22 +177,17 @@ class AcquireAllTest {
                 .hasSizeLessThan(5);
     }
 
-    @Test
-    void aCallThatGetsAMissedLockRestoresTheOvertime() throws Exception {
-        List<String> accounts = List.of("a", "b");
-        Duration wait = Duration.ofSeconds(1);
-        Duration mostOfTheWait = Duration.ofMillis(900);
-        acquireByOtherClient("a", mostOfTheWait);
+    @ParameterizedTest
+    @ValueSource(ints = {100, 200, 1000})
+    void aCallThatGetsItsFirstLockLateDoesNotWaitBeyondItsDeadline(long millis) {
+        Duration wait = Duration.ofMillis(millis);
+        acquireByOtherClient("a", wait.multipliedBy(9).dividedBy(10));
         acquireByOtherClient("b", HOUR);
-        assertThat(engineFixture.failureOf(() -> acquireAll(accounts, wait))).isInstanceOf(LockTimeoutException.class);
-        engineFixture.store.evict("b");
-        acquireAll(accounts, Duration.ZERO).close();
 
-        acquireByOtherClient("a", mostOfTheWait);
-        acquireByOtherClient("b", wait.plusMillis(50));
-        try (Leases leases = engineFixture.run(() -> acquireAll(accounts, wait))) {
-            assertThat(leases.all()).extracting(Lease::lockName).isEqualTo(accounts);
-        }
+        var call = engineFixture.clock.fork(() -> acquireAll(List.of("a", "b"), wait));
+        engineFixture.clock.advance(wait.plusMillis(1));
+
+        assertThat(call).isCompletedExceptionally();
     }
 
     @Test
