@@ -169,4 +169,8 @@ public final class MySqlErrors {
                 .filter(number -> number > 0)
                 .reduce(0, (outer, inner) -> inner);
     }
+
+    static boolean isOfReadOnlyServer(SQLException failure) {
+        return READ_ONLY.contains(number(failure));
+    }
 }

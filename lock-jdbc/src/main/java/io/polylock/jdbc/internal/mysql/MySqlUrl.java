@@ -7,6 +7,7 @@ import io.polylock.jdbc.internal.driver.ConnectionProxy;
 import io.polylock.jdbc.internal.driver.DriverClasses;
 import io.polylock.jdbc.internal.driver.DriverSocket;
 import io.polylock.jdbc.internal.driver.DriverUrl;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
@@ -47,6 +48,7 @@ public final class MySqlUrl implements DatabaseUrl {
 
     private static final int CONNECT_MILLIS = 2_000;
     private static final String AUTO_RECONNECT = "autoReconnect";
+    private static final Set<String> WRITING_AT_LOGIN = Set.of("createDatabaseIfNotExist", "initSql");
 
     /**
      * The server prepares the statements, because parsing one takes a third of its time. The cache is small, because the server limits the
@@ -115,8 +117,8 @@ public final class MySqlUrl implements DatabaseUrl {
         // later
         pool.setJdbcUrl("jdbc:mysql:");
         String database = driverUrl.place().substring(driverUrl.place().lastIndexOf('/'));
-        Map<String, DataSource> hosts = new LinkedHashMap<>();
-        hosts().forEach(host -> hosts.put(host, connections("//" + host + database)));
+        Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
+        hosts().forEach(host -> hosts.put(host, login("//" + host + database)));
         return new ConnectionSource.Plan(pool, hosts, MySqlNode::read, this::setUp);
     }
 
@@ -143,13 +145,29 @@ public final class MySqlUrl implements DatabaseUrl {
                 : connection;
     }
 
-    private DataSource connections(String place) {
+    /** A replica refuses a login that writes. It must still be seen, because the backend moves only to a host that was a replica. */
+    private SqlSupplier<Connection> login(String place) {
+        DataSource asInUrl = connections(place, Set.of());
+        DataSource withoutWrites = connections(place, WRITING_AT_LOGIN);
+        return () -> {
+            try {
+                return asInUrl.getConnection();
+            } catch (SQLException e) {
+                if (MySqlErrors.isOfReadOnlyServer(e)) {
+                    return withoutWrites.getConnection();
+                }
+                throw e;
+            }
+        };
+    }
+
+    private DataSource connections(String place, Set<String> omitted) {
         Properties properties = new Properties();
         // a host that is off must leave a part of the 2 s of a request to the next one
         properties.putAll(oneAttempt(hosts().size() > 1 ? CONNECT_MILLIS / 2 : CONNECT_MILLIS));
         properties.putAll(DRIVER_DEFAULTS);
         url.options().forEach((option, value) -> {
-            if (JdbcUrl.isForDriver(option)) {
+            if (JdbcUrl.isForDriver(option) && omitted.stream().noneMatch(option::equalsIgnoreCase)) {
                 properties.put(option, value);
             }
         });

@@ -2,11 +2,13 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import com.zaxxer.hikari.util.DriverDataSource;
+import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.driver.UrlSyntax;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.table.DatabaseUrl;
 import io.polylock.jdbc.internal.table.JdbcUrl;
 import io.polylock.spi.BackendUrl;
+import java.sql.Connection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,13 +61,13 @@ public final class PostgresUrl implements DatabaseUrl {
 
     @Override
     public ConnectionSource.Plan pool() {
-        Map<String, DataSource> hosts = new LinkedHashMap<>();
-        hosts().forEach(host -> hosts.put(host, connections(host)));
+        Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
+        hosts().forEach(host -> hosts.put(host, connections(host)::getConnection));
         return new ConnectionSource.Plan(
                 url.pool("TRANSACTION_READ_COMMITTED"), hosts, PostgresSession::node, SessionSettings::applyTo);
     }
 
-    private DataSource connections(String host) {
+    DataSource connections(String host) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setURL(text);
         url.driverUrl().user().ifPresent(source::setUser);
@@ -123,7 +125,7 @@ public final class PostgresUrl implements DatabaseUrl {
     }
 
     /** Each with its port. */
-    private List<String> hosts() {
+    List<String> hosts() {
         String[] hosts = driverProperties.getProperty("PGHOST", "localhost").split(",", -1);
         String[] ports = driverProperties.getProperty("PGPORT", "5432").split(",", -1);
         return IntStream.range(0, hosts.length)

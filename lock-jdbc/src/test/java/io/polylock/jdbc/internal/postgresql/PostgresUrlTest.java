@@ -100,7 +100,7 @@ class PostgresUrlTest {
     }
 
     private static PGSimpleDataSource firstHost(PostgresUrl url) {
-        return (PGSimpleDataSource) url.pool().hosts().values().iterator().next();
+        return (PGSimpleDataSource) url.connections(url.hosts().get(0));
     }
 
     private static PostgresUrl read(String url) {
