@@ -11,8 +11,9 @@ module io.polylock {
     exports io.polylock.memory;
     exports io.polylock.spi;
     exports io.polylock.spi.support;
-    // For the backends of this project alone. Not restricted to their modules, because an application with a
-    // module-info may have them on the class path.
+    // For the backends and integrations of this project alone. Not restricted to their modules, because an application
+    // with a module-info may have them on the class path.
+    exports io.polylock.internal.integration;
     exports io.polylock.internal.support;
 
     uses io.polylock.spi.LockBackendFactory;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
+import io.polylock.internal.integration.ThreadHolds;
 import io.polylock.internal.lease.LeaseHandle;
 import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.ThreadHolds;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.polylock;
 
 import io.polylock.internal.concurrent.Interruptible;
 import io.polylock.internal.concurrent.Interrupts;
+import io.polylock.internal.integration.ThreadHolds;
 import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.internal.support.ThreadHolds;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

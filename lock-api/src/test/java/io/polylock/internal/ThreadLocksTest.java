@@ -9,7 +9,7 @@ import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockBackendException;
 import io.polylock.ThreadLocks;
-import io.polylock.internal.support.ThreadHolds;
+import io.polylock.internal.integration.ThreadHolds;
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.Ownership;
 import java.lang.ref.WeakReference;

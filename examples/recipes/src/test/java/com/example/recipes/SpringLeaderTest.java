@@ -26,7 +26,7 @@ class SpringLeaderTest {
 
     // snippet: spring-leader
     static LockRegistryLeaderInitiator initiator(LockManager locks, String machine) {
-        var registry = new PolylockLockRegistry(locks, lock -> lock.withTtl(Duration.ofSeconds(3)));
+        var registry = new PolylockLockRegistry(locks, lock -> lock.withTtl(Duration.ofSeconds(6)));
         return new LockRegistryLeaderInitiator(registry, new DefaultCandidate(machine, "leaders/reports"));
     }
     // end

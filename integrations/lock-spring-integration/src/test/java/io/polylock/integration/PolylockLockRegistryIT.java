@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.polylock.DistributedLock;
+import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
+import io.polylock.ThreadLocks;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.TestManagers;
@@ -14,6 +17,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,12 +29,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.integration.aggregator.AggregatingMessageHandler;
 import org.springframework.integration.channel.QueueChannel;
+import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.store.SimpleMessageStore;
 import org.springframework.integration.support.MessageBuilder;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.concurrent.ConcurrentTaskScheduler;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 /** Two instances of an application on one Redis. The build runs this on Spring Integration 6 and 7. */
 @Tag("gate")
@@ -84,6 +94,78 @@ class PolylockLockRegistryIT {
                         .equals(end));
                 assertThat(second.holder("scheduled")).isPresent();
             });
+        }
+    }
+
+    @Test
+    void aSchedulerGetsNoTaskForALockThatTheManagerRenews() throws InterruptedException {
+        var registry = new PolylockLockRegistry(first);
+        var tasks = new ScheduledThreadPoolExecutor(1);
+        try {
+            registry.setRenewalTaskScheduler(new ConcurrentTaskScheduler(tasks));
+            registry.executeLocked("renewed", () -> {});
+
+            assertThat(tasks.getTaskCount()).isZero();
+        } finally {
+            tasks.shutdownNow();
+        }
+    }
+
+    @Test
+    void aStoppedSchedulerFailsNoCall() throws InterruptedException {
+        var registry = new PolylockLockRegistry(first, DistributedLock::withoutRenewal);
+        var scheduler = new ThreadPoolTaskScheduler();
+        scheduler.initialize();
+        scheduler.shutdown();
+        registry.setRenewalTaskScheduler(scheduler);
+
+        assertThat(registry.executeLocked("stopped", () -> "served")).isEqualTo("served");
+        assertThat(second.holder("stopped")).isEmpty();
+    }
+
+    @Test
+    void aNestedCallWithATimeKeepsTheMaximumHold() throws InterruptedException {
+        Lock lock = new PolylockLockRegistry(first, each -> each.withMaxHold(Duration.ofSeconds(20))).obtain("bounded");
+        assertThat(lock.tryLock()).isTrue();
+        Lease lease = ThreadLocks.of(first).lease("bounded").orElseThrow();
+        REDIS.ask("PEXPIRE", "lock:bounded", "25000");
+        Duration before = lease.remaining();
+
+        assertThat(lock.tryLock(1, TimeUnit.SECONDS)).isTrue();
+
+        assertThat(lease.remaining()).isLessThan(before);
+        assertThat(remaining("bounded")).isGreaterThan(Duration.ofSeconds(25));
+        lock.unlock();
+        lock.unlock();
+    }
+
+    /** The TTL is so long that only the heartbeat asks the store. */
+    @Test
+    void aLeaderStepsDownWhenItIsCutOffOrRedisRestartsEmpty() {
+        try (RedisServer redis = RedisServer.start();
+                LockManager manager = LockManager.open(redis.url())) {
+            var registry = new PolylockLockRegistry(manager, lock -> lock.withTtl(Duration.ofHours(1)));
+            var revocations = new AtomicInteger();
+            var leader = new LockRegistryLeaderInitiator(registry, new DefaultCandidate() {
+                @Override
+                public void onRevoked(Context context) {
+                    revocations.incrementAndGet();
+                }
+            });
+            try {
+                leader.start();
+                Eventually.until(PATIENCE, () -> leader.getContext().isLeader());
+                redis.kill();
+                redis.restartEmpty();
+                Eventually.until(PATIENCE, () -> revocations.get() > 0);
+                Eventually.until(PATIENCE, () -> leader.getContext().isLeader());
+
+                revocations.set(0);
+                redis.pause();
+                Eventually.until(PATIENCE, () -> revocations.get() > 0);
+            } finally {
+                leader.destroy();
+            }
         }
     }
 

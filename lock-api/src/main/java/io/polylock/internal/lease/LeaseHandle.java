@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.internal.lease;
 
-import io.polylock.Lease;
 import io.polylock.LeaseLostException;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.concurrent.CallerLoader;
+import io.polylock.internal.integration.RenewedLease;
 import io.polylock.internal.support.Futures;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
  * The lease object of the application. The engine keeps only a weak reference to it, so that it notices when the
  * application has lost the lease without releasing it.
  */
-public final class LeaseHandle implements Lease {
+public final class LeaseHandle implements RenewedLease {
 
     private final ActiveLease lease;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -135,8 +136,19 @@ public final class LeaseHandle implements Lease {
         return new LeaseLostException(lockName(), lossCause().orElse(LossCause.EXPIRED));
     }
 
+    @Override
     public boolean isRenewed() {
         return lease.state().isRenewed();
+    }
+
+    @Override
+    public void renewNow() {
+        new LeaseRenewer(lease.context())
+                .renew(List.of(lease), LeaseRenewer.TimeLimit.USUAL)
+                .failure()
+                .ifPresent(failure -> {
+                    throw failure;
+                });
     }
 
     /** Lets the lease end with its present validity. */

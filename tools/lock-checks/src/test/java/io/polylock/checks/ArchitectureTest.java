@@ -177,9 +177,9 @@ class ArchitectureTest {
                 .resideOutsideOfPackages(and(and(API, REDIS_SUPPORT), backendPackages()))
                 .should()
                 .dependOnClassesThat(describe(
-                        "are internal, except for the holds that the starter shares with ThreadLocks, and the form of durations",
+                        "are internal, except for the package for integrations, and the form of durations",
                         type -> type.getName().startsWith("io.polylock.internal.")
-                                && !type.getName().contains(".ThreadHolds")
+                                && !type.getPackageName().equals("io.polylock.internal.integration")
                                 && !type.getSimpleName().equals("DurationText")))
                 .check(MAIN);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.support;
+package io.polylock.internal.integration;
 
 import io.polylock.Lease;
 import java.util.List;
