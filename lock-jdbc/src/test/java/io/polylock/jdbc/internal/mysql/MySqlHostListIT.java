@@ -41,8 +41,8 @@ class MySqlHostListIT {
             Stream.of(first, second).forEach(host -> LockManager.open(host.url() + "&polylock.createTable=true")
                     .close());
             second.demote();
-            String url = "jdbc:%s://127.0.0.1:%d,127.0.0.1:%d/polylock?user=polylock"
-                    .formatted(driver, first.server().port(), second.server().port());
+            String url = "jdbc:" + driver + "://127.0.0.1:" + first.server().port() + ",127.0.0.1:"
+                    + second.server().port() + "/polylock?user=polylock";
             pool.setJdbcUrl(url);
             pool.addDataSourceProperty(option, value);
             try (LockManager byUrl = TestManagers.open(url + "&" + option + "=" + value.replace(" ", "%20"));
