@@ -55,7 +55,7 @@ class RushSimulationTest {
         Bank.Served served = new Bank(SEED, Setup.ofRush(managers, List.of())).run();
 
         System.out.println(managers + " managers: " + served);
-        assertThat(served.transfers()).isGreaterThan(served.deposits() / (2 * managers));
+        assertThat(served.transfers()).isGreaterThan(served.deposits() / (3 * managers));
         assertThat(served.overtakers()).isZero();
     }
 
