@@ -2,19 +2,23 @@
 package io.polylock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.polylock.Lease;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.MySqlServer;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.jdbi.v3.core.Handle;
+import org.jdbi.v3.core.Jdbi;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +34,47 @@ class MySqlFenceIT {
     @TestFactory
     Stream<DynamicTest> rules() {
         return FenceScenarios.on(SERVER.url());
+    }
+
+    /** Unlike HikariCP, most pools leave a connection open after an error, and the driver then reconnects it. */
+    @TestFactory
+    Stream<DynamicTest> aLateHolderThatIgnoresAnErrorCommitsNothingAndLeavesThePoolUsable() {
+        String hosts = "://127.0.0.1:" + SERVER.port() + ",localhost:" + SERVER.port()
+                + "/polylock?user=polylock&autoReconnect=true";
+        return Stream.of("mysql:loadbalance", "mysql:replication", "mariadb:sequential")
+                .flatMap(mode -> Stream.of(PoolLibrary.values())
+                        .map(library -> DynamicTest.dynamicTest(library + ", " + mode, () -> {
+                            PoolLibrary.Opened opened = library.open("jdbc:" + mode + hosts, PoolLibrary.Commit.AUTO);
+                            AutoCloseable pool = opened.pool();
+                            try (pool;
+                                    FenceFixture db = new FenceFixture(SERVER.url())) {
+                                assertThatException().isThrownBy(() -> writeAfterTheAbort(db, opened.source()));
+                                for (int i = 0; i < 10; i++) {
+                                    Jdbi.create(opened.source()).useHandle(FenceFixture::increment);
+                                }
+                                assertThat(db.number("SELECT n FROM counter")).isEqualTo(11);
+                            }
+                        })));
+    }
+
+    private static void writeAfterTheAbort(FenceFixture db, DataSource source)
+            throws SQLException, InterruptedException {
+        Lease lease = db.lease("a");
+        try (Connection connection = source.getConnection()) {
+            connection.setAutoCommit(false);
+            Claim.Watch watch = db.fence
+                    .claimFirst(connection, FenceFixture.PATIENCE, List.of(lease))
+                    .abortOnLoss();
+            try (watch) {
+                assertThat(db.locks.revoke("a")).isPresent();
+                assertThatException().isThrownBy(() -> db.locks.lock("a").extend(lease));
+                FencedTransactions.of(db.jdbi).run(db.locks.lock("a"), FenceFixture.PATIENCE, FenceFixture::increment);
+                assertThatException()
+                        .isThrownBy(() -> connection.createStatement().execute("SELECT 1"));
+                connection.createStatement().execute("UPDATE counter SET n = 100");
+            }
+            connection.commit();
+        }
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /** What a fence remembers about each lease. It keeps no lease reachable, because the manager would go on renewing that. Thread-safe. */
 public final class ClaimedLeases {
@@ -38,8 +39,8 @@ public final class ClaimedLeases {
         positions.put(lease, position);
     }
 
-    /** Plans the end of a transaction for the loss of any of the leases. Returns the step that cancels it, or waits for it. */
-    public Runnable abortOnLoss(List<Lease> leases, FenceTable.Holder holder, Runnable endOfConnection) {
+    /** Plans the end of a transaction for the loss of any of the leases. Returns the step that cancels it or waits for it, and tells whether it has run. */
+    public BooleanSupplier abortOnLoss(List<Lease> leases, FenceTable.Holder holder, Runnable endOfConnection) {
         Abort abort = new Abort(() -> {
             endOfConnection.run();
             maintenance.cancelStatementOf(holder);
@@ -49,8 +50,8 @@ public final class ClaimedLeases {
                 .toList();
         planned.forEach(ofLease -> ofLease.add(abort));
         return () -> {
-            abort.cancel();
             planned.forEach(ofLease -> ofLease.remove(abort));
+            return abort.cancel();
         };
     }
 
@@ -66,17 +67,25 @@ public final class ClaimedLeases {
         @GuardedBy("this")
         private Optional<Runnable> step;
 
+        @GuardedBy("this")
+        private boolean hasRun;
+
         Abort(Runnable step) {
             this.step = Optional.of(step);
         }
 
         synchronized void run() {
+            hasRun |= step.isPresent();
             step.ifPresent(Runnable::run);
-            cancel();
+            step = Optional.empty();
         }
 
-        synchronized void cancel() {
+        /** Returns true at the first call after the abort has run. */
+        synchronized boolean cancel() {
+            boolean wasTooLate = hasRun;
+            hasRun = false;
             step = Optional.empty();
+            return wasTooLate;
         }
     }
 }
