@@ -2,8 +2,10 @@
 package io.polylock.integration;
 
 import io.polylock.internal.integration.HashText;
+import java.lang.System.Logger.Level;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
@@ -14,32 +16,36 @@ import org.springframework.util.ClassUtils;
 final class KeyNames {
 
     private final @Nullable ClassLoader classes = ClassUtils.getDefaultClassLoader();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     String of(Object key) {
         String text = Objects.requireNonNull(key, "lockKey").toString();
-        Optional<String> hash = inheritsFromObject(key.getClass(), "toString") && hasIdentityHash(key.getClass())
+        String type = key.getClass().getName();
+        Optional<String> hash = text.equals(type + "@" + Integer.toHexString(System.identityHashCode(key)))
                 ? Optional.of(text)
                 : HashText.findIn(text, this::isClassWithIdentityHash);
         if (hash.isPresent()) {
             throw new IllegalArgumentException("the key contains an identity hash (" + hash.get()
                     + "), so each object would have a lock of its own: pass a property of it");
         }
+        if (text.startsWith(type + "@") && !hasWarned.getAndSet(true)) {
+            PolylockLockRegistry.LOG.log(
+                    Level.WARNING,
+                    "a key of the type " + type
+                            + " is named by its hash, which differs between processes if it includes an enum"
+                            + " or an object without a hashCode method: give that type a toString method");
+        }
         return text;
     }
 
     private boolean isClassWithIdentityHash(String name) {
         try {
-            return hasIdentityHash(Class.forName(name, /* initialize= */ false, classes));
-        } catch (ClassNotFoundException | LinkageError otherText) {
+            return Class.forName(name, /* initialize= */ false, classes)
+                            .getMethod("hashCode")
+                            .getDeclaringClass()
+                    == Object.class;
+        } catch (ReflectiveOperationException | LinkageError otherText) {
             return false;
         }
-    }
-
-    private static boolean hasIdentityHash(Class<?> type) {
-        return !type.isInterface() && inheritsFromObject(type, "hashCode");
-    }
-
-    private static boolean inheritsFromObject(Class<?> type, String method) {
-        return ClassUtils.getMethod(type, method).getDeclaringClass() == Object.class;
     }
 }

@@ -139,6 +139,17 @@ class PolylockLockRegistryIT {
         lock.unlock();
     }
 
+    @Test
+    void aNestedCallWithATimeOutlastsAClosedConnection() throws Exception {
+        var registry = new PolylockLockRegistry(first);
+        registry.executeLocked("nested", () -> {
+            REDIS.ask("CLIENT", "KILL", "TYPE", "normal");
+
+            assertThat(registry.executeLocked("nested", PATIENCE, () -> "served"))
+                    .isEqualTo("served");
+        });
+    }
+
     /** The TTL is so long that only the heartbeat asks the store. */
     @Test
     void aLeaderStepsDownWhenItIsCutOffOrRedisRestartsEmpty() {

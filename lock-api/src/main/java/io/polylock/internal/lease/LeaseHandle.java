@@ -6,10 +6,9 @@ import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.internal.concurrent.CallerLoader;
-import io.polylock.internal.integration.RenewedLease;
+import io.polylock.internal.integration.RenewableLease;
 import io.polylock.internal.support.Futures;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -21,7 +20,7 @@ import java.util.function.Consumer;
  * The lease object of the application. The engine keeps only a weak reference to it, so that it notices when the
  * application has lost the lease without releasing it.
  */
-public final class LeaseHandle implements RenewedLease {
+public final class LeaseHandle implements RenewableLease {
 
     private final ActiveLease lease;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -142,13 +141,8 @@ public final class LeaseHandle implements RenewedLease {
     }
 
     @Override
-    public void renewNow() {
-        new LeaseRenewer(lease.context())
-                .renew(List.of(lease), LeaseRenewer.TimeLimit.USUAL)
-                .failure()
-                .ifPresent(failure -> {
-                    throw failure;
-                });
+    public void renewNow(Duration wait) throws InterruptedException {
+        new LeaseRenewer(lease.context()).renewNow(lease, wait);
     }
 
     /** Lets the lease end with its present validity. */

@@ -3,6 +3,8 @@ package io.polylock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.internal.common.Durations;
+import io.polylock.internal.concurrent.Interrupts;
 import io.polylock.internal.context.EngineContext;
 import io.polylock.internal.request.Store;
 import io.polylock.internal.support.FullHeap;
@@ -86,6 +88,27 @@ final class LeaseRenewer {
             return apply(renewals, send(renewals.stream().map(Renewal::request).toList()));
         } finally {
             renewals.forEach(renewal -> renewal.lease.requestPermit().endShare(renewal.share));
+        }
+    }
+
+    /** Renews a lease on the calling thread, and repeats a failed request until the wait or the lease ends. */
+    void renewNow(ActiveLease lease, Duration wait) throws InterruptedException {
+        long start = context.nanoTime();
+        while (true) {
+            Optional<LockBackendException> failure =
+                    renew(List.of(lease), TimeLimit.USUAL).failure();
+            if (failure.isEmpty() || lease.remaining().isZero()) {
+                return;
+            }
+            Interrupts.checkAfter(failure.get(), lease.slot().lockName());
+            Duration used = Duration.ofNanos(context.nanoTime() - start);
+            if (used.compareTo(wait) >= 0 || failure.get().outcome() == Outcome.REFUSED) {
+                throw failure.get();
+            }
+            Duration pause = Durations.min(
+                    used.plus(context.settings().polling().first()),
+                    context.settings().polling().max());
+            context.clock().newPause().await(Durations.min(pause, wait.minus(used)));
         }
     }
 

@@ -29,7 +29,7 @@ class DemoHistoryTest {
     }
 
     @Test
-    void aReleaseExtendsTheHoldOfARenewedLeaseBeyondTheLastKnownValidity() {
+    void aReleaseExtendsTheHoldOfARenewableLeaseBeyondTheLastKnownValidity() {
         add(Kind.ACQUIRED, 100, 7, 30);
         add(Kind.VALID, 101, 7, 200);
         add(Kind.RELEASING, 300, 7, 0);

@@ -317,7 +317,7 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
     @BreaksStore
     @DisplayName("FLT-12 MUST report a lease as lost when the store has lost its data")
     void flt12_aStoreWithoutItsDataIsALoss() throws Exception {
-        Lease lease = acquireRenewedLease(environment().manager(), time().renewedTtl());
+        Lease lease = acquireRenewableLease(environment().manager(), time().renewedTtl());
 
         environment().faults().forget();
 

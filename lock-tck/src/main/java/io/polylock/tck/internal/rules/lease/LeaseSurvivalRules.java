@@ -93,7 +93,7 @@ public abstract class LeaseSurvivalRules extends WaitingRuleGroup {
     }
 
     private Lease atOnce() throws InterruptedException {
-        return acquireRenewedLease(environment().manager(), ttl());
+        return acquireRenewableLease(environment().manager(), ttl());
     }
 
     private Lease afterWaiting() {
@@ -139,7 +139,7 @@ public abstract class LeaseSurvivalRules extends WaitingRuleGroup {
         List<Lease> leases = new ArrayList<>();
 
         for (int i = 0; i < 4; i++) {
-            Lease lease = acquireRenewedLease(manager, ttl());
+            Lease lease = acquireRenewableLease(manager, ttl());
             lease.onLost(losses::add);
             leases.add(lease);
             backend.onRenewOf = Map.of(leases.get(0).lockName(), hang);

@@ -64,7 +64,7 @@ public abstract class LossRules extends RuleGroup {
     @DisplayName("LOS-1 MUST keep a lease until it is released, by renewing it")
     void los1_renewsForAsLongAsTheLeaseIsHeld() throws Exception {
         LockBackend other = environment().backend();
-        Lease lease = acquireRenewedLease(environment().manager(), ttl());
+        Lease lease = acquireRenewableLease(environment().manager(), ttl());
         String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
 
@@ -100,7 +100,7 @@ public abstract class LossRules extends RuleGroup {
     @DisplayName("LOS-3 MUST continue to renew a lease after a renewal failed, whatever the error was")
     void los3_oneFailureDoesNotEndRenewal() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
-        Lease lease = acquireRenewedLease(environment().manager(backend), ttl());
+        Lease lease = acquireRenewableLease(environment().manager(backend), ttl());
         AtomicInteger failures = new AtomicInteger();
         backend.onRenew = new FaultyBackend.Fault() {
             @Override
@@ -128,7 +128,7 @@ public abstract class LossRules extends RuleGroup {
     void los4_anUnreachableStoreIsALoss() throws Exception {
         FaultyBackend backend = environment().faultyBackend();
         backend.onRenew = FaultyBackend.Fault.LOSE_REQUEST;
-        Lease lease = acquireRenewedLease(environment().manager(backend), ttl());
+        Lease lease = acquireRenewableLease(environment().manager(backend), ttl());
         List<LossCause> losses = recordLosses(lease);
 
         time().eventually("the validity ends", ttl(), () -> !lease.isHeld());
@@ -144,7 +144,7 @@ public abstract class LossRules extends RuleGroup {
         Inspection operator = environment().feature(other, Inspection.class);
         LockManager manager = environment().manager();
         long start = time().nanos();
-        Lease lease = acquireRenewedLease(manager, ttl());
+        Lease lease = acquireRenewableLease(manager, ttl());
         long validUntil = leases().validUntil(lease);
         String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
@@ -168,7 +168,7 @@ public abstract class LossRules extends RuleGroup {
         Inspection operator = environment().feature(other, Inspection.class);
         LockManager manager = environment().manager();
         long start = time().nanos();
-        Lease lease = acquireRenewedLease(manager, ttl());
+        Lease lease = acquireRenewableLease(manager, ttl());
         long validUntil = leases().validUntil(lease);
         String name = lease.lockName();
         List<LossCause> losses = recordLosses(lease);
@@ -235,7 +235,7 @@ public abstract class LossRules extends RuleGroup {
             }
         };
 
-        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+        Lease lease = acquireRenewableLease(environment().manager(backend), ttl);
         List<LossCause> losses = recordLosses(lease);
 
         awaitRenewal(backend, losses);

@@ -138,7 +138,7 @@ public abstract class ValidityRules extends RuleGroup {
         Duration ttl = time().renewedTtl().multipliedBy(4).dividedBy(3);
         AtomicLong lastSent = new AtomicLong();
         backend.onRenew = slow(Duration.ofMillis(300), lastSent);
-        Lease lease = acquireRenewedLease(environment().manager(backend), ttl);
+        Lease lease = acquireRenewableLease(environment().manager(backend), ttl);
         long firstEnd = time().nanos() + ttl.toNanos();
 
         time().eventually("the lease is renewed", TestTime.TIMEOUT, () -> leases().validUntil(lease) - firstEnd > 0);

@@ -91,7 +91,7 @@ public abstract class LifeCycleRules extends RuleGroup {
     void lif3_closingWaitsForHolders() throws Exception {
         LockManager manager = environment()
                 .manager(environment().backend(), options -> options.withCloseGrace(Duration.ofMinutes(1)));
-        Lease lease = acquireRenewedLease(manager, time().renewedTtl());
+        Lease lease = acquireRenewableLease(manager, time().renewedTtl());
 
         WorkerThread<Void> closer = close(manager);
         time().elapse(time().renewedTtl().multipliedBy(5).dividedBy(4));
@@ -288,7 +288,7 @@ public abstract class LifeCycleRules extends RuleGroup {
 
     private void useAndClose() throws Exception {
         LockManager manager = environment().manager();
-        Lease lease = acquireRenewedLease(manager, Duration.ofMillis(300));
+        Lease lease = acquireRenewableLease(manager, Duration.ofMillis(300));
         lease.onLost(cause -> {});
         time().elapse(Duration.ofMillis(150)); // enough time for a renewal
         lease.release();

@@ -62,7 +62,7 @@ public abstract class ListenerRules extends WaitingRuleGroup {
         LockManager manager = environment().manager(environment().backend(), listener);
         Duration ttl = time().renewedTtl();
         long start = time().nanos();
-        Lease lease = acquireRenewedLease(manager, ttl);
+        Lease lease = acquireRenewableLease(manager, ttl);
         long got = time().nanos();
         time().eventually(
                         "the lease is renewed",
