@@ -40,7 +40,7 @@ class MySqlFenceIT {
     @TestFactory
     Stream<DynamicTest> aLateHolderThatIgnoresAnErrorCommitsNothingAndLeavesThePoolUsable() {
         String hosts = "://127.0.0.1:" + SERVER.port() + ",localhost:" + SERVER.port()
-                + "/polylock?user=polylock&autoReconnect=true";
+                + "/polylock?user=polylock&sslMode=DISABLED&autoReconnect=true";
         return Stream.of("mysql:loadbalance", "mysql:replication", "mariadb:sequential")
                 .flatMap(mode -> Stream.of(PoolLibrary.values())
                         .map(library -> DynamicTest.dynamicTest(library + ", " + mode, () -> {

@@ -42,7 +42,7 @@ class MySqlHostListIT {
                     .close());
             second.demote();
             String url = "jdbc:" + driver + "://127.0.0.1:" + first.server().port() + ",127.0.0.1:"
-                    + second.server().port() + "/polylock?user=polylock";
+                    + second.server().port() + "/polylock?user=polylock&sslMode=DISABLED";
             pool.setJdbcUrl(url);
             pool.addDataSourceProperty(option, value);
             try (LockManager byUrl = TestManagers.open(url + "&" + option + "=" + value.replace(" ", "%20"));
