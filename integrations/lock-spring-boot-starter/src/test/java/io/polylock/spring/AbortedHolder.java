@@ -74,7 +74,10 @@ record AbortedHolder(ConfigurableApplicationContext application, int account) {
 
     private void check(Connection blocker, Way way, Hang hang) throws SQLException {
         JdbcTemplate pool = new JdbcTemplate(application.getBean(DataSource.class));
-        pool.update("INSERT INTO account VALUES (?, 0)", account);
+        // This claim creates the row. InnoDB can report a deadlock if the first claims of two names roll back together.
+        application
+                .getBean(Accounts.class)
+                .next(account, () -> pool.update("INSERT INTO account VALUES (?, 0)", account));
         blocker.setAutoCommit(false);
         on(blocker).update("INSERT INTO busy VALUES (?)", account);
         var hasWritten = new CompletableFuture<Boolean>();
