@@ -5,7 +5,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.common.Slot;
 import io.polylock.internal.context.EngineContext;
-import io.polylock.internal.queue.HeadSchedule.Signals;
+import io.polylock.internal.queue.SubscriptionState.State;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.ReleaseSignals.SignalListener;
@@ -36,7 +36,7 @@ public final class QueueSubscriber implements SignalListener {
     public void start() {
         Optional<ReleaseSignals> signals = context.feature(ReleaseSignals.class);
         if (signals.isEmpty()) {
-            waitQueues.notSubscribed(queue, Signals.UNAVAILABLE);
+            waitQueues.notSubscribed(queue, State.UNAVAILABLE);
             return;
         }
         try {
@@ -62,7 +62,7 @@ public final class QueueSubscriber implements SignalListener {
                 "subscribing to releases of lock '" + slot.storedName() + "' failed; it is polled instead",
                 problem);
         boolean isRefused = problem instanceof LockBackendException failure && failure.outcome() == Outcome.REFUSED;
-        waitQueues.notSubscribed(queue, isRefused ? Signals.UNAVAILABLE : Signals.FAILED);
+        waitQueues.notSubscribed(queue, isRefused ? State.UNAVAILABLE : State.FAILED);
     }
 
     @Override

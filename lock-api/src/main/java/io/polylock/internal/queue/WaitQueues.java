@@ -161,7 +161,7 @@ public final class WaitQueues {
             queue.granted(waiter, now());
             markHeldByThisManager(queue);
         });
-        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.headSchedule.takesTurns());
+        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.pauses.takesTurns());
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -340,9 +340,9 @@ public final class WaitQueues {
             }
             boolean isHeld = ownLeases.containsKey(queue.name);
             if (isHeld) {
-                queue.headSchedule.signalledWhileHeldByThisManager(now());
+                queue.pauses.signalledWhileHeldByThisManager(now());
             } else {
-                queue.headSchedule.signalled(now());
+                queue.pauses.signalled(now());
             }
             queue.timeoutReason.released();
             // This runs on a thread of the backend, which must not close the subscription. So the timer removes the
@@ -372,8 +372,8 @@ public final class WaitQueues {
         effects.run();
     }
 
-    synchronized void notSubscribed(WaitQueue queue, HeadSchedule.Signals why) {
-        queue.headSchedule.notSubscribed(why);
+    synchronized void notSubscribed(WaitQueue queue, SubscriptionState.State why) {
+        queue.subscriptionState.ended(why);
     }
 
     public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {

@@ -8,10 +8,10 @@
  *   <li>It joins the {@code WaitQueue} of its lock as a {@code Waiter}. {@code WaitQueues} is the only entrance, and has the monitor.
  *   <li>It asks for its next {@code WaitStep}. Only the first waiter is told to send a request; the others pause.
  *   <li>The store answers that the lock is taken. {@code HeadSchedule} plans the next request, and a {@code QueueSubscriber}
- *       subscribes to releases.
+ *       subscribes to releases. {@code SubscriptionState} records its progress.
  *   <li>A release signal makes the request due. The waiter is woken, gets the lock and leaves the queue.
  *   <li>Its release <em>hands the lock over</em> to the next waiter in one request. A series of hand-overs is this manager's
- *       <em>turn</em>. After it, {@code Turns} and {@code HeadSchedule} pause the queue for other managers.
+ *       <em>turn</em>. After it, {@code TurnPauses} pauses the queue for other managers and programs.
  *   <li>If the deadline comes first, {@code TimeoutReason} builds the exception. A request that starts just before the deadline gets a
  *       little <em>overtime</em> for its answer.
  * </ol>

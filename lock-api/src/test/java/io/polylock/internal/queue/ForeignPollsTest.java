@@ -17,16 +17,17 @@ import org.junit.jupiter.api.Test;
 class ForeignPollsTest {
 
     private final VirtualClock clock = new VirtualClock();
-    private final HeadSchedule schedule =
-            new HeadSchedule(EngineSettings.DEFAULTS, new Turns(new LockName("stock"), new RecentValues<>()), clock);
+    private final SubscriptionState subscription = new SubscriptionState();
+    private final HeadSchedule schedule = new HeadSchedule(EngineSettings.DEFAULTS.polling(), subscription, clock);
+    private final TurnPauses pauses = new TurnPauses(
+            EngineSettings.DEFAULTS, new Turns(new LockName("stock"), new RecentValues<>()), subscription, schedule);
 
     @Test
     void aManagerPausesAfterEachTurnUntilTheOtherProgramIsGone() {
-        schedule.subscribed(clock.nanoTime());
+        subscription.confirmed();
         assertThat(pauseAfterATurn()).isZero();
 
-        schedule.notGranted(
-                new AttemptResult.Contended(Optional.empty(), AttemptResult.Obstacle.FOREIGN_OWNER), clock.nanoTime());
+        contended(new AttemptResult.Contended(Optional.empty(), AttemptResult.Obstacle.FOREIGN_OWNER));
         assertThat(pauseAfterATurn()).isEqualTo(Duration.ofMillis(20));
 
         clock.advance(Duration.ofSeconds(15));
@@ -35,27 +36,32 @@ class ForeignPollsTest {
 
     @Test
     void aManagerThatHasLostTheLockByItsPauseAsksAtTheNextSignal() {
-        schedule.subscribed(clock.nanoTime());
-        schedule.notGranted(
-                new AttemptResult.Contended(Optional.empty(), AttemptResult.Obstacle.FOREIGN_OWNER), clock.nanoTime());
+        subscription.confirmed();
+        contended(new AttemptResult.Contended(Optional.empty(), AttemptResult.Obstacle.FOREIGN_OWNER));
         clock.advance(pauseAfterATurn());
-        var unused = schedule.startRequest(Recipient.startedAt(0), clock.nanoTime());
-        schedule.notGranted(AttemptResult.Contended.TAKEN, clock.nanoTime());
+        schedule.startRequest(clock.nanoTime());
+        contended(AttemptResult.Contended.TAKEN);
 
-        schedule.signalled(clock.nanoTime());
+        pauses.signalled(clock.nanoTime());
 
         assertThat(schedule.nanosUntilNextRequest(clock.nanoTime())).isZero();
     }
 
+    private void contended(AttemptResult answer) {
+        pauses.notGranted(answer, clock.nanoTime());
+        schedule.notGranted(answer, clock.nanoTime());
+    }
+
     /** The store signals the release to the same manager, because no other one waits. */
     private Duration pauseAfterATurn() {
-        var unused = schedule.startRequest(Recipient.startedAt(0), clock.nanoTime());
+        schedule.startRequest(clock.nanoTime());
+        pauses.heldByThisManager(clock.nanoTime());
         schedule.heldByThisManager(clock.nanoTime());
         clock.advance(Duration.ofMillis(100));
         long now = clock.nanoTime();
-        schedule.releaseStarts(now);
-        schedule.leaseEnded(HandoverSeries.NONE.ended(now), Optional.of(ReleaseOutcome.RELEASED), now);
-        schedule.signalled(now);
+        pauses.releaseStarts(now);
+        pauses.leaseEnded(HandoverSeries.NONE.ended(now), Optional.of(ReleaseOutcome.RELEASED), now);
+        pauses.signalled(now);
         return Duration.ofNanos(schedule.nanosUntilNextRequest(now));
     }
 }
