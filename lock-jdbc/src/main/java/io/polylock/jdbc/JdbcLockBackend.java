@@ -9,7 +9,7 @@ import io.polylock.jdbc.internal.SqlSignals;
 import io.polylock.jdbc.internal.Target;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.queue.Queues;
-import io.polylock.jdbc.internal.queue.RowTurns;
+import io.polylock.jdbc.internal.queue.SingleRowStatements;
 import io.polylock.jdbc.internal.queue.StatementQueue;
 import io.polylock.jdbc.internal.table.IdleRowCleanup;
 import io.polylock.jdbc.internal.table.LockTable;
@@ -75,7 +75,7 @@ public final class JdbcLockBackend implements LockBackend {
                 (connection, request) -> database.leasesOf(request).release(connection, request),
                 (connection, batch) -> database.get().releaseAll().run(connection, batch));
         // has turns of its own, because the readers of a busy lock would keep it waiting
-        RowTurns<Boolean> holdBacks = queues.unreservedTurns((connection, request) -> {
+        SingleRowStatements<Boolean> holdBacks = queues.unreservedStatements((connection, request) -> {
             database.get().readers().holdBack(connection, request);
             return true;
         });

@@ -51,34 +51,34 @@ final class Failures {
      *
      * @param otherwise the outcome unless the error says that nothing was changed
      */
-    static LockBackendException of(MongoException failure, Outcome otherwise, String place) {
+    static LockBackendException of(MongoException failure, Outcome otherwise, String serverName) {
         if (failure.getCause() instanceof MongoSecurityException login) {
-            return of(login, otherwise, place); // a login in the background has failed and cleared the pool
+            return of(login, otherwise, serverName); // a login in the background has failed and cleared the pool
         }
         int code = code(failure);
         if (failure instanceof MongoSecurityException
                 && (code == AUTHENTICATION_FAILED || code == MECHANISM_UNAVAILABLE || code == ATLAS_ERROR)) {
             return refused(
-                    "the login for " + place + " failed; check the user, the password and authSource, which is the"
+                    "the login for " + serverName + " failed; check the user, the password and authSource, which is the"
                             + " database of the user and often admin");
         }
         if (code == SHARD_KEY_NOT_FOUND
                 || (code == ILLEGAL_OPERATION
                         && String.valueOf(failure.getMessage()).contains("shard key"))) {
-            return refused(place + " has a shard key that a grant changes; shard it by _id or not at all");
+            return refused(serverName + " has a shard key that a grant changes; shard it by _id or not at all");
         }
         return switch (code) {
             // These messages of the server may repeat the command, with its owner token.
             case UNAUTHORIZED ->
-                refused("the client lacks a privilege on " + place
+                refused("the client lacks a privilege on " + serverName
                         + "; log in as a user with the role readWrite on its database");
             case DOCUMENT_VALIDATION_FAILURE, COMMAND_NOT_SUPPORTED_ON_VIEW ->
-                refused(place + " is a view or has a validator; use a collection only for locks");
+                refused(serverName + " is a view or has a validator; use a collection only for locks");
             case UNKNOWN_FIELD_OF_FIND_AND_MODIFY ->
-                refused("the server of " + place + " is too old; use MongoDB 5.0 or newer");
-            case NO_CHANGE_STREAMS -> refused(place + " has no change stream, which needs a replica set");
-            case USER_WRITES_BLOCKED, DUPLICATE_KEY -> failed(Outcome.NOT_APPLIED, failure, place);
-            default -> failed(otherwise, failure, place);
+                refused("the server of " + serverName + " is too old; use MongoDB 5.0 or newer");
+            case NO_CHANGE_STREAMS -> refused(serverName + " has no change stream, which needs a replica set");
+            case USER_WRITES_BLOCKED, DUPLICATE_KEY -> failed(Outcome.NOT_APPLIED, failure, serverName);
+            default -> failed(otherwise, failure, serverName);
         };
     }
 
@@ -92,7 +92,7 @@ final class Failures {
         return new LockBackendException(Outcome.REFUSED, message);
     }
 
-    private static LockBackendException failed(Outcome outcome, MongoException failure, String place) {
+    private static LockBackendException failed(Outcome outcome, MongoException failure, String serverName) {
         String reason = failure instanceof MongoCommandException error ? error.getErrorMessage() : failure.getMessage();
         boolean isLate = failure instanceof MongoTimeoutException || failure instanceof MongoExecutionTimeoutException;
         if (failure instanceof MongoTimeoutException
@@ -101,6 +101,6 @@ final class Failures {
             failure.addSuppressed(new IOException("a server has refused the connection or answered with an error"));
         }
         String remedy = isLate && outcome == Outcome.UNKNOWN ? LAG : "";
-        return new LockBackendException(outcome, "a request to " + place + " failed: " + reason + remedy, failure);
+        return new LockBackendException(outcome, "a request to " + serverName + " failed: " + reason + remedy, failure);
     }
 }

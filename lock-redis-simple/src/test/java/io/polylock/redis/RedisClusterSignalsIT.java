@@ -182,7 +182,7 @@ class RedisClusterSignalsIT {
                 needed.put(lock, true);
                 subscriber.subscribe(lock, Deadline.in(ANSWER_WITHIN));
             });
-            assertThat(executor.place()).contains("127.0.0.1");
+            assertThat(executor.serverName()).contains("127.0.0.1");
             assertThat(subscribedConnections(cluster)).isEqualTo(3);
             assertThat(threads()).isEqualTo(3);
             assertThat(channels(cluster, type)).isBetween(190L, 200L);

@@ -66,9 +66,9 @@ final class RedissonInspection implements Inspection {
                 .forEach((address, slot) -> masters.add(new MasterCursor.Master(
                         address, address, cursor -> executor.run(calls.scan(slot, cursor, limit), deadline))));
         if (masters.isEmpty()) {
-            throw new LockBackendException(Outcome.NOT_APPLIED, executor.place() + " has no master at the moment");
+            throw new LockBackendException(Outcome.NOT_APPLIED, executor.serverName() + " has no master at the moment");
         }
-        return MasterCursor.of(after).read(masters, executor.place(), companions -> holders(companions, deadline));
+        return MasterCursor.of(after).read(masters, executor.serverName(), companions -> holders(companions, deadline));
     }
 
     @Override
@@ -85,7 +85,7 @@ final class RedissonInspection implements Inspection {
         if (reply instanceof List<?> found && holder.isPresent() && !isLock(found)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    "key \"" + internals.key(name) + "\" of " + executor.place() + " holds a " + found.get(0)
+                    "key \"" + internals.key(name) + "\" of " + executor.serverName() + " holds a " + found.get(0)
                             + " that is no RLock; nothing was deleted");
         }
         holder.ifPresent(revoked -> signals.publishSeparately(name));

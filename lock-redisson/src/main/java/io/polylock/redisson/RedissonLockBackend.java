@@ -156,7 +156,7 @@ public final class RedissonLockBackend implements LockBackend {
      * @throws IllegalArgumentException if it is out of this range
      */
     public RedissonLockBackend withRetention(Duration retention) {
-        return new RedissonLockBackend(client, executor.place(), new Retention(retention), this::close);
+        return new RedissonLockBackend(client, executor.serverName(), new Retention(retention), this::close);
     }
 
     @Override
@@ -232,7 +232,7 @@ public final class RedissonLockBackend implements LockBackend {
 
     @Override
     public String toString() {
-        return executor.place();
+        return executor.serverName();
     }
 
     private final class Async implements AsyncRequests {

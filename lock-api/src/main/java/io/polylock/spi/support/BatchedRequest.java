@@ -92,12 +92,12 @@ public final class BatchedRequest<C, R> {
     /** Ends the request by a failure of its batch, so that the outcome depends on whether it was written. */
     public void batchFailed(LockBackendException failure) {
         boolean isUnknown = failure.outcome() == Outcome.UNKNOWN;
-        String place = pool.place.get();
+        String serverName = pool.serverName.get();
         withdraw(
                 isUnknown
                         ? new LockBackendException(
                                 Outcome.NOT_APPLIED,
-                                "the connection to " + place + " was lost before the request was sent",
+                                "the connection to " + serverName + " was lost before the request was sent",
                                 failure)
                         : failure);
         if (isWritten()) {
@@ -159,7 +159,9 @@ public final class BatchedRequest<C, R> {
 
     private void withdrawAfter(InterruptedException interrupt) {
         withdraw(new LockBackendException(
-                Outcome.NOT_APPLIED, "interrupted while waiting for a connection to " + pool.place.get(), interrupt));
+                Outcome.NOT_APPLIED,
+                "interrupted while waiting for a connection to " + pool.serverName.get(),
+                interrupt));
     }
 
     private void withdraw(LockBackendException reason) {
@@ -170,7 +172,7 @@ public final class BatchedRequest<C, R> {
 
     private LockBackendException noAnswerInTime() {
         return new LockBackendException(
-                Outcome.UNKNOWN, pool.place.get() + " did not answer in time; whether it was applied is unknown");
+                Outcome.UNKNOWN, pool.serverName.get() + " did not answer in time; whether it was applied is unknown");
     }
 
     /** The original has the stack trace of the sender, and may be shared by all requests of a batch. */

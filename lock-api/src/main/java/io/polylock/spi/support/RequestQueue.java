@@ -68,7 +68,7 @@ public final class RequestQueue<C, R> {
     public static final class Pool {
 
         final BackendThreads threads;
-        final Supplier<String> place;
+        final Supplier<String> serverName;
         final Supplier<LockBackendException> notSentInTime;
         private final Executor senderThreads;
         private final int mostSenders;
@@ -81,27 +81,33 @@ public final class RequestQueue<C, R> {
          *
          * @param connections the number of connections. A caller runs its request alone only while one is free. Senders may exceed the
          *     number, and must then wait for the pool of the client
-         * @param place the address of the store, for messages
+         * @param serverName the address of the store, for messages
          * @param notSentInTime the failure of a request whose deadline passed before it was written
          */
         public Pool(
                 BackendThreads threads,
                 int connections,
-                Supplier<String> place,
+                Supplier<String> serverName,
                 Supplier<LockBackendException> notSentInTime) {
-            this(threads, new AtomicInteger(connections), place, notSentInTime, threads.pool("sender"), USUAL_SENDERS);
+            this(
+                    threads,
+                    new AtomicInteger(connections),
+                    serverName,
+                    notSentInTime,
+                    threads.pool("sender"),
+                    USUAL_SENDERS);
         }
 
         private Pool(
                 BackendThreads threads,
                 AtomicInteger freeConnections,
-                Supplier<String> place,
+                Supplier<String> serverName,
                 Supplier<LockBackendException> notSentInTime,
                 Executor senderThreads,
                 int mostSenders) {
             this.threads = threads;
             this.freeConnections = freeConnections;
-            this.place = place;
+            this.serverName = serverName;
             this.notSentInTime = notSentInTime;
             this.senderThreads = senderThreads;
             this.mostSenders = mostSenders;
@@ -114,17 +120,17 @@ public final class RequestQueue<C, R> {
          * @param mostSenders for each queue; the default is three
          */
         public Pool withSenders(Executor senderThreads, int mostSenders) {
-            return new Pool(threads, freeConnections, place, notSentInTime, senderThreads, mostSenders);
+            return new Pool(threads, freeConnections, serverName, notSentInTime, senderThreads, mostSenders);
         }
 
         /** Returns the same connections with another failure for requests that were not written in time. */
         public Pool withFailure(Supplier<LockBackendException> notSentInTime) {
-            return new Pool(threads, freeConnections, place, notSentInTime, senderThreads, mostSenders);
+            return new Pool(threads, freeConnections, serverName, notSentInTime, senderThreads, mostSenders);
         }
 
         LockBackendException noThread(Throwable cause) {
             return new LockBackendException(
-                    Outcome.NOT_APPLIED, "no thread could send the request to " + place.get(), cause);
+                    Outcome.NOT_APPLIED, "no thread could send the request to " + serverName.get(), cause);
         }
     }
 
@@ -212,7 +218,7 @@ public final class RequestQueue<C, R> {
         } else {
             request.failed(new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    CAPACITY + " requests already wait for " + pool.place.get()
+                    CAPACITY + " requests already wait for " + pool.serverName.get()
                             + "; limit the number of concurrent calls"));
         }
     }
@@ -312,7 +318,7 @@ public final class RequestQueue<C, R> {
             run(batch);
         } catch (Throwable e) { // Code in another JVM language may also throw checked exceptions.
             var failure = new LockBackendException(
-                    Outcome.UNKNOWN, "a batch of requests to " + pool.place.get() + " failed", e);
+                    Outcome.UNKNOWN, "a batch of requests to " + pool.serverName.get() + " failed", e);
             batch.forEach(request -> request.batchFailed(failure));
         } finally {
             pool.freeConnections.incrementAndGet();

@@ -7,7 +7,7 @@ import io.polylock.LockMode;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.jdbc.internal.queue.Queues;
-import io.polylock.jdbc.internal.queue.RowTurns;
+import io.polylock.jdbc.internal.queue.SingleRowStatements;
 import io.polylock.jdbc.internal.table.BatchStatements;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
@@ -40,13 +40,13 @@ public final class SqlRenewals implements BatchRenewal {
 
     private final DatabaseSelection database;
     private final OperationExecutor executor;
-    private final RowTurns<Ownership> ofReaders;
+    private final SingleRowStatements<Ownership> ofReaders;
     private final Map<OwnerToken, Long> startNanos = new ConcurrentHashMap<>();
 
     public SqlRenewals(DatabaseSelection database, Queues queues) {
         this.database = database;
         this.executor = database.executor();
-        this.ofReaders = queues.renewalTurns(this::renewOn);
+        this.ofReaders = queues.renewalStatements(this::renewOn);
     }
 
     /** Readers take turns, because hundreds of them may renew in one row. The only holder of an exclusive lock waits for nothing. */

@@ -21,12 +21,12 @@ public final class EvictionWarning {
     public EvictionWarning() {}
 
     /** Reads the section on memory in an answer to {@code INFO}. */
-    public void check(String place, String info) {
+    public void check(String serverName, String info) {
         Matcher policy = POLICY.matcher(info);
         if (MEMORY_LIMIT.matcher(info).find() && policy.find() && warned.compareAndSet(false, true)) {
             SafeLog.log(
                     Level.WARNING,
-                    place + " may delete locks that are held when its memory is full (maxmemory-policy "
+                    serverName + " may delete locks that are held when its memory is full (maxmemory-policy "
                             + policy.group(1) + "): set it to noeviction, or keep locks on a server of their own");
         }
     }

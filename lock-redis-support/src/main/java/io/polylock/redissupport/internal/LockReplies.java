@@ -40,13 +40,13 @@ public final class LockReplies {
     private LockReplies() {}
 
     /** A fencing token as text is a grant, and a number is the remaining TTL of the holder. */
-    public static Acquisition acquisition(Object reply, LockName name, String place) {
+    public static Acquisition acquisition(Object reply, LockName name, String serverName) {
         return ReplyValues.isText(reply)
-                ? new Acquisition.Granted(OptionalLong.of(token(reply, place)))
-                : contended(reply, name, place);
+                ? new Acquisition.Granted(OptionalLong.of(token(reply, serverName)))
+                : contended(reply, name, serverName);
     }
 
-    public static Acquisition.Contended contended(Object reply, LockName name, String place) {
+    public static Acquisition.Contended contended(Object reply, LockName name, String serverName) {
         if (reply.equals(TOKENS_USED_UP)) {
             throw new LockBackendException(
                     Outcome.REFUSED, "the fencing counter of lock '" + name + "' has reached 2^53 and cannot grow");
@@ -57,7 +57,7 @@ public final class LockReplies {
         if (reply instanceof Long millis && millis >= NO_TIME) {
             return new Acquisition.Contended(remaining(millis));
         }
-        throw RequestFailures.unexpected(place, reply);
+        throw RequestFailures.unexpected(serverName, reply);
     }
 
     public static boolean isForeignHolder(Object reply) {
@@ -65,13 +65,13 @@ public final class LockReplies {
     }
 
     /** The reply of a renewal, or of a release that has signalled nobody. */
-    public static Ownership ownership(Object reply, String place) {
-        return translate(OWNERSHIPS, reply, place);
+    public static Ownership ownership(Object reply, String serverName) {
+        return translate(OWNERSHIPS, reply, serverName);
     }
 
     /** Looks a reply up among all that its script has. */
-    public static <T> T translate(Map<?, T> replies, Object reply, String place) {
-        return Optional.ofNullable(replies.get(reply)).orElseThrow(() -> RequestFailures.unexpected(place, reply));
+    public static <T> T translate(Map<?, T> replies, Object reply, String serverName) {
+        return Optional.ofNullable(replies.get(reply)).orElseThrow(() -> RequestFailures.unexpected(serverName, reply));
     }
 
     /**
@@ -89,23 +89,23 @@ public final class LockReplies {
         return new Holder(name, owner, label, remaining(millis), OptionalLong.empty());
     }
 
-    public static long token(@Nullable Object reply, String place) {
-        long token = number(reply, place);
+    public static long token(@Nullable Object reply, String serverName) {
+        long token = number(reply, serverName);
         if (token == 0) {
-            throw RequestFailures.answeredWith(place, "a fencing token of 0");
+            throw RequestFailures.answeredWith(serverName, "a fencing token of 0");
         }
         return token;
     }
 
     /** Scripts return a large number as text, because Redis truncates the doubles of Lua. */
-    public static long number(@Nullable Object reply, String place) {
+    public static long number(@Nullable Object reply, String serverName) {
         String digits = ReplyValues.text(reply);
         boolean isNumber = !digits.isEmpty() && digits.length() <= MOST_DIGITS;
         for (int i = 0; isNumber && i < digits.length(); i++) {
             isNumber = digits.charAt(i) >= '0' && digits.charAt(i) <= '9';
         }
         if (!isNumber) {
-            throw RequestFailures.answeredWith(place, "a text that is not a number");
+            throw RequestFailures.answeredWith(serverName, "a text that is not a number");
         }
         return Long.parseLong(digits);
     }

@@ -51,13 +51,14 @@ public record MasterCursor(String rank, String cursor, String address) {
      * @param masters at least one, in the order of their ranks
      * @param holders inspects the keys that were found
      */
-    public Page read(List<Master> masters, String place, Function<List<?>, List<Holder>> holders) {
+    public Page read(List<Master> masters, String serverName, Function<List<?>, List<Holder>> holders) {
         int following = 1;
         while (following < masters.size() && masters.get(following).rank.compareTo(rank) <= 0) {
             following++;
         }
         Master master = masters.get(following - 1);
-        ScanPage page = ScanPage.of(master.scan.apply(master.address.equals(address) ? cursor : ScanPage.START), place);
+        ScanPage page =
+                ScanPage.of(master.scan.apply(master.address.equals(address) ? cursor : ScanPage.START), serverName);
         Optional<String> nextMaster =
                 masters.stream().skip(following).findFirst().map(next -> next.position(ScanPage.START));
         return new Page(

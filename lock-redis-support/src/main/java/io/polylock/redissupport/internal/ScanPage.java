@@ -37,9 +37,9 @@ public record ScanPage(List<?> found, Optional<String> next) {
                 .formatted(forEachKey.indent(4));
     }
 
-    public static ScanPage of(Object reply, String place) {
+    public static ScanPage of(Object reply, String serverName) {
         if (!(reply instanceof List<?> page && page.size() == 2 && page.get(1) instanceof List<?> found)) {
-            throw RequestFailures.unexpected(place, reply);
+            throw RequestFailures.unexpected(serverName, reply);
         }
         return new ScanPage(found, Optional.of(ReplyValues.text(page.get(0))).filter(next -> !next.equals(START)));
     }

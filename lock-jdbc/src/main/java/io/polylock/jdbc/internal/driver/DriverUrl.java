@@ -9,13 +9,17 @@ import java.util.Optional;
  * support {@code user:password@host} would treat that as a host name, and write it into its messages and its log. Immutable.
  *
  * @param subprotocol such as {@code postgresql}
- * @param place the hosts and the database
+ * @param hostsAndDatabase the hosts and the database
  * @param options each as {@code name=value}, not decoded
  * @param user empty if none precedes the host
  * @param password empty if none precedes the host
  */
 public record DriverUrl(
-        String subprotocol, String place, List<String> options, Optional<String> user, Optional<String> password) {
+        String subprotocol,
+        String hostsAndDatabase,
+        List<String> options,
+        Optional<String> user,
+        Optional<String> password) {
 
     /** Hides the URL, because its options may contain a password. */
     @Override

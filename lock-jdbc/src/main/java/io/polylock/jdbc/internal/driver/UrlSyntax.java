@@ -52,14 +52,14 @@ public record UrlSyntax(
      */
     public DriverUrl parse(String text) {
         Matcher url = match(text).orElseThrow(this::invalid);
-        String place = url.group("local") != null
+        String hostsAndDatabase = url.group("local") != null
                 ? url.group("local")
                 : "//" + Optional.ofNullable(url.group("hosts")).orElse(url.group("list"))
                         + Optional.ofNullable(url.group("database")).orElse("/");
         Optional<String[]> login = Optional.ofNullable(url.group("login")).map(both -> both.split(":", 2));
         return new DriverUrl(
                 url.group("subprotocol"),
-                place,
+                hostsAndDatabase,
                 options(url).filter(option -> !option.isEmpty()).toList(),
                 login.map(parts -> decoded(parts[0])).filter(name -> !name.isEmpty()),
                 login.filter(parts -> parts.length > 1).map(parts -> decoded(parts[1])));

@@ -51,13 +51,13 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
     private final Set<Connection> opened = Collections.newSetFromMap(new WeakHashMap<>());
 
     private volatile Optional<Succession> primary = Optional.empty();
-    private volatile Doubts doubts;
+    private volatile PrimaryStalls stalls;
     private volatile Runnable evictConnections = () -> {};
 
     public SinglePrimary(Hosts hosts) {
         this.hosts = hosts;
         this.hasReported = new ExpiringFlag(hosts.threads().clock());
-        this.doubts = new Doubts(hosts.threads().clock());
+        this.stalls = new PrimaryStalls(hosts.threads().clock());
     }
 
     /**
@@ -93,7 +93,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
             return openOnPrimary();
         }
         Role role = current.confirm(contact.node());
-        if (role == Role.PRIMARY && !doubts.hasNew() && !current.needsSurvey()) {
+        if (role == Role.PRIMARY && !stalls.hasNew() && !current.needsSurvey()) {
             return keep(contact, role);
         }
         LentConnection.abort(contact.connection());
@@ -102,8 +102,8 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
     }
 
     /** Reports a statement without an answer. */
-    public void doubt(long sentNanos) {
-        doubts.add(sentNanos);
+    public void statementUnanswered(long sentNanos) {
+        stalls.add(sentNanos);
     }
 
     private Connection openOnPrimary() throws SQLException {
@@ -135,10 +135,10 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         }
         boolean hasFailed = !survey.nodes().containsKey(current.host())
                 || current.confirm(survey.node(current.host())) != Role.PRIMARY;
-        boolean leavesForPeer = hasFailed || doubts.hasNew();
+        boolean leavesForPeer = hasFailed || stalls.hasNew();
         boolean leavesForPromoted =
-                hasFailed || (doubts.showStall() && survey.node(current.host()).commits() == Node.Commits.WITH_REPLICA);
-        doubts.markHandled();
+                hasFailed || (stalls.showStall() && survey.node(current.host()).commits() == Node.Commits.WITH_REPLICA);
+        stalls.markHandled();
         current.learn(survey);
         List<String> candidates = Stream.concat(
                         leavesForPeer ? current.peers(survey).stream() : Stream.empty(),
@@ -187,7 +187,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
         boolean isSameData = primary.filter(former -> former.peers(survey).contains(next.host()))
                 .isPresent();
         primary = Optional.of(next);
-        doubts = new Doubts(hosts.threads().clock());
+        stalls = new PrimaryStalls(hosts.threads().clock());
         evictConnections.run();
         if (!isSameData) {
             closeOpened();

@@ -39,7 +39,8 @@ public final class MySqlUrl implements DatabaseUrl {
             option -> option.matches("(?i)user|.*password[1-3]?"),
             deadline -> oneAttempt(Math.max(1_000, deadline.remainingMillis())));
 
-    private static final Pattern PLACE = Pattern.compile("//(?:address=|\\([^();&]*\\)|[^/;=&()])*+/[^;=&]*");
+    private static final Pattern HOSTS_AND_DATABASE =
+            Pattern.compile("//(?:address=|\\([^();&]*\\)|[^/;=&()])*+/[^;=&]*");
 
     /** Messages quote the hosts, and their settings would replace those of the backend. A '%' could hide the name of a setting. */
     private static final Pattern UNSAFE_IN_HOST = Pattern.compile("(?i)\\([^)]*(?:password|autoReconnect|%)");
@@ -79,11 +80,11 @@ public final class MySqlUrl implements DatabaseUrl {
     public MySqlUrl(BackendUrl parsed) {
         this.url = new JdbcUrl(parsed, SYNTAX, Set.of(JdbcUrl.POLL_INTERVAL));
         this.driverUrl = url.driverUrl();
-        if (!PLACE.matcher(driverUrl.place()).matches()
-                || UNSAFE_IN_HOST.matcher(driverUrl.place()).find()) {
+        if (!HOSTS_AND_DATABASE.matcher(driverUrl.hostsAndDatabase()).matches()
+                || UNSAFE_IN_HOST.matcher(driverUrl.hostsAndDatabase()).find()) {
             throw SYNTAX.invalid();
         }
-        if (driverUrl.place().endsWith("/")
+        if (driverUrl.hostsAndDatabase().endsWith("/")
                 && option("dbname").or(() -> option("database")).isEmpty()
                 && url.settings().table().otherSchema().isEmpty()) {
             throw new IllegalArgumentException(
@@ -105,8 +106,8 @@ public final class MySqlUrl implements DatabaseUrl {
     public String server() {
         String inOptions = option("host").orElse("")
                 + option("port").map(port -> ":" + port).orElse("");
-        return PRODUCTS + " at " + (driverUrl.place().startsWith("///") ? inOptions : "")
-                + driverUrl.place().substring("//".length());
+        return PRODUCTS + " at " + (driverUrl.hostsAndDatabase().startsWith("///") ? inOptions : "")
+                + driverUrl.hostsAndDatabase().substring("//".length());
     }
 
     @Override
@@ -116,15 +117,18 @@ public final class MySqlUrl implements DatabaseUrl {
         // makes HikariCP set its network timeouts on the calling thread; otherwise they could replace that of a request
         // later
         pool.setJdbcUrl("jdbc:mysql:");
-        String database = driverUrl.place().substring(driverUrl.place().lastIndexOf('/'));
+        String database = driverUrl
+                .hostsAndDatabase()
+                .substring(driverUrl.hostsAndDatabase().lastIndexOf('/'));
         Map<String, SqlSupplier<Connection>> hosts = new LinkedHashMap<>();
         hosts().forEach(host -> hosts.put(host, login("//" + host + database)));
         return new ConnectionSource.Plan(pool, hosts, MySqlNode::read, this::setUp);
     }
 
     private List<String> hosts() {
-        String place = driverUrl.place();
-        return List.of(BETWEEN_HOSTS.split(place.substring("//".length(), place.lastIndexOf('/')), -1));
+        String hostsAndDatabase = driverUrl.hostsAndDatabase();
+        return List.of(
+                BETWEEN_HOSTS.split(hostsAndDatabase.substring("//".length(), hostsAndDatabase.lastIndexOf('/')), -1));
     }
 
     private Optional<String> option(String name) {
@@ -146,9 +150,9 @@ public final class MySqlUrl implements DatabaseUrl {
     }
 
     /** A replica refuses a login that writes. It must still be seen, because the backend moves only to a host that was a replica. */
-    private SqlSupplier<Connection> login(String place) {
-        DataSource asInUrl = connections(place, Set.of());
-        DataSource withoutWrites = connections(place, WRITING_AT_LOGIN);
+    private SqlSupplier<Connection> login(String hostsAndDatabase) {
+        DataSource asInUrl = connections(hostsAndDatabase, Set.of());
+        DataSource withoutWrites = connections(hostsAndDatabase, WRITING_AT_LOGIN);
         return () -> {
             try {
                 return asInUrl.getConnection();
@@ -161,7 +165,7 @@ public final class MySqlUrl implements DatabaseUrl {
         };
     }
 
-    private DataSource connections(String place, Set<String> omitted) {
+    private DataSource connections(String hostsAndDatabase, Set<String> omitted) {
         Properties properties = new Properties();
         // a host that is off must leave a part of the 2 s of a request to the next one
         properties.putAll(oneAttempt(hosts().size() > 1 ? CONNECT_MILLIS / 2 : CONNECT_MILLIS));
@@ -176,7 +180,7 @@ public final class MySqlUrl implements DatabaseUrl {
         driverUrl.user().ifPresent(user -> properties.put("user", user));
         driverUrl.password().ifPresent(password -> properties.put("password", password));
         return new DriverDataSource(
-                "jdbc:" + driverUrl.subprotocol() + ":" + place, driver.className(), properties, null, null);
+                "jdbc:" + driverUrl.subprotocol() + ":" + hostsAndDatabase, driver.className(), properties, null, null);
     }
 
     /** The second timeout limits the login. Each request replaces it by its own timeout. */

@@ -48,7 +48,7 @@ public final class PostgresUrl implements DatabaseUrl {
         this.url = new JdbcUrl(parsed, SYNTAX, Set.of());
         String options =
                 url.driverUrl().options().stream().filter(JdbcUrl::isForDriver).collect(Collectors.joining("&"));
-        this.text = "jdbc:postgresql:" + url.driverUrl().place() + (options.isEmpty() ? "" : "?" + options);
+        this.text = "jdbc:postgresql:" + url.driverUrl().hostsAndDatabase() + (options.isEmpty() ? "" : "?" + options);
         this.driverProperties = Optional.ofNullable(Driver.parseURL(text, new Properties()))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "the PostgreSQL driver cannot parse the jdbc URL; a port must be 1 to 65535"));

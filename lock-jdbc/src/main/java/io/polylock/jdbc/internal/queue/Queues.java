@@ -5,7 +5,7 @@ import io.polylock.internal.support.AcquireLimiter;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
-import io.polylock.jdbc.internal.queue.RowTurns.SingleStatement;
+import io.polylock.jdbc.internal.queue.SingleRowStatements.SingleStatement;
 import io.polylock.jdbc.internal.queue.StatementQueue.SharedStatement;
 import io.polylock.spi.support.RequestQueue;
 import java.sql.SQLException;
@@ -23,22 +23,23 @@ public record Queues(OperationExecutor executor, DialectSource dialects, Request
     }
 
     public <R> StatementQueue<R> acquires(SingleStatement<R> alone, SharedStatement<R> shared) {
-        return new StatementQueue<>(this, unreserved(), unreservedTurns(alone), shared);
+        return new StatementQueue<>(this, unreserved(), unreservedStatements(alone), shared);
     }
 
     public <R> StatementQueue<R> releases(SingleStatement<R> alone, SharedStatement<R> shared) {
-        RowTurns<R> turns = new RowTurns<>(this, executor.concurrency(), executor::runRelease, alone);
-        return new StatementQueue<>(this, executor.concurrency(), turns, shared);
+        SingleRowStatements<R> singles =
+                new SingleRowStatements<>(this, executor.concurrency(), executor::runRelease, alone);
+        return new StatementQueue<>(this, executor.concurrency(), singles, shared);
     }
 
     /** Turns for requests that leave some connections to renewals and releases. */
-    public <R> RowTurns<R> unreservedTurns(SingleStatement<R> statement) {
-        return new RowTurns<>(this, unreserved(), executor::runOnUnreservedConnection, statement);
+    public <R> SingleRowStatements<R> unreservedStatements(SingleStatement<R> statement) {
+        return new SingleRowStatements<>(this, unreserved(), executor::runOnUnreservedConnection, statement);
     }
 
     /** Turns for renewals, which wait for no other kind of request. */
-    public <R> RowTurns<R> renewalTurns(SingleStatement<R> statement) {
-        return new RowTurns<>(this, executor.concurrency(), executor::run, statement);
+    public <R> SingleRowStatements<R> renewalStatements(SingleStatement<R> statement) {
+        return new SingleRowStatements<>(this, executor.concurrency(), executor::run, statement);
     }
 
     SqlErrors errors() {

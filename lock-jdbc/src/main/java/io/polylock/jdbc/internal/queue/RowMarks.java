@@ -40,26 +40,26 @@ final class RowMarks {
     }
 
     private synchronized State state(String name) {
-        Mark mark = marks.get(place(name));
+        Mark mark = marks.get(index(name));
         return mark != null && mark.hash() == name.hashCode() && !mark.end().hasPassed()
                 ? mark.state()
                 : State.ORDINARY;
     }
 
     synchronized void mark(String name, State state) {
-        Mark earlier = marks.get(place(name));
+        Mark earlier = marks.get(index(name));
         if (state == State.ORDINARY) {
             if (earlier != null && earlier.hash() == name.hashCode()) {
-                marks.remove(place(name));
+                marks.remove(index(name));
             }
         } else if (earlier == null
                 || earlier.end().hasPassed()
                 || earlier.state().compareTo(state) <= 0) {
-            marks.put(place(name), new Mark(name.hashCode(), state, Deadline.in(MEMORY)));
+            marks.put(index(name), new Mark(name.hashCode(), state, Deadline.in(MEMORY)));
         }
     }
 
-    private static int place(String name) {
+    private static int index(String name) {
         return Math.floorMod(name.hashCode(), MOST_MARKS);
     }
 }

@@ -8,7 +8,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.Futures;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
-import io.polylock.jdbc.internal.queue.RowTurns.Call;
+import io.polylock.jdbc.internal.queue.SingleRowStatements.Call;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.support.BatchedRequest;
@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /**
  * Lets requests of one kind share a statement, and with it a round trip and a commit, when they would wait for a connection or no thread
  * waits for them. The shared statement decides only the ordinary cases. Each other request runs alone afterwards, so that a locked row or
- * an error fails no other request. A request that has waited for its {@linkplain RowTurns turn} starts anew unless it is in
+ * an error fails no other request. A request that has waited for its {@linkplain SingleRowStatements turn} starts anew unless it is in
  * doubt. Thread-safe.
  *
  * @param <R> the result of a request
@@ -51,15 +51,15 @@ public final class StatementQueue<R> {
     }
 
     private final RequestQueue<LockRequest, Decision<R>> queue;
-    private final RowTurns<R> turns;
+    private final SingleRowStatements<R> singles;
     private final RowMarks marks;
     private final Queues queues;
     private final SharedStatement<R> statement;
 
-    StatementQueue(Queues queues, int connections, RowTurns<R> turns, SharedStatement<R> statement) {
+    StatementQueue(Queues queues, int connections, SingleRowStatements<R> singles, SharedStatement<R> statement) {
         this.queues = queues;
         this.marks = queues.marks();
-        this.turns = turns;
+        this.singles = singles;
         this.statement = statement;
 
         this.queue = new RequestQueue<>(queues.pool(), connections, this::bytes, batch -> batch.stream()
@@ -78,7 +78,7 @@ public final class StatementQueue<R> {
                 return answer.result();
             }
             try {
-                Optional<R> result = turns.runOrWait(call);
+                Optional<R> result = singles.runOrWait(call);
                 if (result.isPresent()) {
                     return conclusive(decision, result.get());
                 }
@@ -92,8 +92,8 @@ public final class StatementQueue<R> {
     }
 
     private void runIfRowIsFree(Call call, BatchedRequest<LockRequest, Decision<R>> request) {
-        if (turns.rows().tryEnter(call.name())) {
-            request.answered(Decision.of(turns.runEntered(call)));
+        if (singles.rows().tryEnter(call.name())) {
+            request.answered(Decision.of(singles.runEntered(call)));
         }
     }
 
@@ -115,7 +115,7 @@ public final class StatementQueue<R> {
         if (decision instanceof Decision.Answer<R> answer) {
             return CompletableFuture.completedFuture(answer.result());
         }
-        return turns.submitOrWait(call)
+        return singles.submitOrWait(call)
                 .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(
                         Futures.withoutWrapper(thrown) instanceof LockBackendException failure
                                 ? failureAfter(decision, failure)
@@ -153,12 +153,12 @@ public final class StatementQueue<R> {
         // a statement changes each subject only once
         Map<String, BatchedRequest<LockRequest, Decision<R>>> first = new HashMap<>();
         batch.forEach(request -> first.putIfAbsent(Decision.subject(request.content()), request));
-        Set<String> entered = turns.rows()
+        Set<String> entered = singles.rows()
                 .enterShared(batch.stream().map(StatementQueue::name).collect(Collectors.toSet()));
         if (entered.isEmpty()) {
             return Map.of();
         }
-        return turns.runAndLeave(entered, BatchedRequest.latestDeadline(batch), connection -> {
+        return singles.runAndLeave(entered, BatchedRequest.latestDeadline(batch), connection -> {
             List<LockRequest> claimed = first.values().stream()
                     .filter(request -> entered.contains(name(request)) && request.claim())
                     .map(request -> request.content()

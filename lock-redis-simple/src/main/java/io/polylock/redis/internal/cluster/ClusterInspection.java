@@ -78,7 +78,7 @@ public final class ClusterInspection implements Inspection {
                         master.getKey().toString(),
                         cursor -> scan(master.getKey(), calls.scanKeys(master.getValue(), cursor, limit), deadline)))
                 .toList();
-        return position.read(masters, cluster.place(), lockKeys -> holders(lockKeys, deadline));
+        return position.read(masters, cluster.serverName(), lockKeys -> holders(lockKeys, deadline));
     }
 
     private Object scan(Host master, Script.Call call, Deadline deadline) {

@@ -58,7 +58,8 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         this.threads = threads;
         this.topology = topology;
         this.lookUps = new RequestQueue<>(
-                new RequestQueue.Pool(threads, 1, topology::place, () -> RequestFailures.noTimeLeft(topology.place())),
+                new RequestQueue.Pool(
+                        threads, 1, topology::serverName, () -> RequestFailures.noTimeLeft(topology.serverName())),
                 1,
                 slot -> 1,
                 batch -> batch.forEach(request -> lookUp(topology, request)));
@@ -95,8 +96,8 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
     }
 
     @Override
-    public String place() {
-        return topology.place();
+    public String serverName() {
+        return topology.serverName();
     }
 
     @Override
@@ -237,7 +238,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         private LockBackendException notAccepted(LockBackendException failure) {
             return new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    "no node of " + place() + " accepted the request: " + failure.getMessage(),
+                    "no node of " + serverName() + " accepted the request: " + failure.getMessage(),
                     failure);
         }
 
@@ -253,7 +254,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                     threads.clock().newPause().await(time);
                 }
             } catch (InterruptedException e) {
-                throw RequestFailures.interrupted(place(), e);
+                throw RequestFailures.interrupted(serverName(), e);
             }
         }
     }

@@ -99,11 +99,11 @@ public final class ClusterSignalSubscriber implements SignalSubscriber {
         for (int attempts = 1; ; attempts++) {
             CompletableFuture<Void> confirmation =
                     subscriptions.confirmation(slot).orElseGet(() -> subscribe(slot, deadline));
-            Optional<Throwable> loss = SignalSubscriber.await(confirmation, deadline, topology.place());
+            Optional<Throwable> loss = SignalSubscriber.await(confirmation, deadline, topology.serverName());
             if (loss.isEmpty()) {
                 return;
             }
-            LockBackendException failure = SignalSubscriber.failure(loss.get(), topology.place());
+            LockBackendException failure = SignalSubscriber.failure(loss.get(), topology.serverName());
             if (attempts == MOST_ATTEMPTS || (failure.outcome() == Outcome.REFUSED && !isRedirection(loss.get()))) {
                 throw failure;
             }

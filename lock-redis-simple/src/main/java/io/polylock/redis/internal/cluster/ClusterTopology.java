@@ -143,7 +143,7 @@ public final class ClusterTopology implements AutoCloseable {
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
-        MasterQueries.lock(readLock, threads.remaining(deadline), place());
+        MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
@@ -174,7 +174,7 @@ public final class ClusterTopology implements AutoCloseable {
         suspected.add(node);
     }
 
-    String place() {
+    String serverName() {
         return "the Redis Cluster of " + seeds;
     }
 
@@ -188,7 +188,7 @@ public final class ClusterTopology implements AutoCloseable {
     /** Reads the slots, unless another thread has just done so. Keeps the known ones if no node answers. */
     private void refresh(Optional<Host> known, Deadline deadline) {
         long start = threads.clock().nanoTime();
-        MasterQueries.lock(readLock, threads.remaining(deadline), place());
+        MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             boolean isRecent = knownSlots() != SlotMap.EMPTY && lastReadNanos - start + PAUSE_NANOS > 0;
             if (!isRecent) {
@@ -225,7 +225,7 @@ public final class ClusterTopology implements AutoCloseable {
                     }
                     SafeLog.log(
                             Level.WARNING,
-                            "the hosts of " + place()
+                            "the hosts of " + serverName()
                                     + " belong to another cluster now, which lacks the earlier locks");
                 }
                 replace(read);
@@ -237,7 +237,7 @@ public final class ClusterTopology implements AutoCloseable {
                         .or(() -> Optional.of(e));
             }
         }
-        throw failure.orElseGet(() -> RequestFailures.noTimeLeft(place()));
+        throw failure.orElseGet(() -> RequestFailures.noTimeLeft(serverName()));
     }
 
     private SlotMap read(Host node, Deadline deadline) {
@@ -253,7 +253,7 @@ public final class ClusterTopology implements AutoCloseable {
         return SlotMap.parse(reply, node)
                 .filter(read -> !read.masters().isEmpty())
                 .orElseThrow(() -> new LockBackendException(
-                        Outcome.NOT_APPLIED, node(node).place() + " does not know the slots of its cluster"));
+                        Outcome.NOT_APPLIED, node(node).serverName() + " does not know the slots of its cluster"));
     }
 
     @GuardedBy("readLock")
@@ -286,10 +286,10 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     private LockBackendException ofAnotherCluster(Host node) {
-        return new LockBackendException(Outcome.NOT_APPLIED, node(node).place() + " belongs to another cluster");
+        return new LockBackendException(Outcome.NOT_APPLIED, node(node).serverName() + " belongs to another cluster");
     }
 
     private LockBackendException withoutMaster(int slot) {
-        return new LockBackendException(Outcome.NOT_APPLIED, "no node of " + place() + " has slot " + slot);
+        return new LockBackendException(Outcome.NOT_APPLIED, "no node of " + serverName() + " has slot " + slot);
     }
 }

@@ -19,14 +19,14 @@ public interface ConnectionPool extends AutoCloseable {
      *
      * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
      */
-    static void acquire(Semaphore permits, Deadline deadline, String place) {
+    static void acquire(Semaphore permits, Deadline deadline, String serverName) {
         try {
             boolean takenAtOnce = Thread.currentThread().isInterrupted() && permits.tryAcquire();
             if (!takenAtOnce && !permits.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
-                throw RedisErrors.allInUse(place);
+                throw RedisErrors.allInUse(serverName);
             }
         } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place, e);
+            throw RequestFailures.interrupted(serverName, e);
         }
     }
 
@@ -62,7 +62,7 @@ public interface ConnectionPool extends AutoCloseable {
     default void failIfServerExpectsTls(Deadline deadline) {}
 
     /** The address of the server, as far as it is known, for messages. */
-    String place();
+    String serverName();
 
     @Override
     void close();

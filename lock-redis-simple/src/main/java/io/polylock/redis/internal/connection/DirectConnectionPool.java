@@ -30,7 +30,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     /** Firewalls and servers drop idle connections. A request on a dropped one has an unknown outcome. */
     private static final Duration LONGEST_IDLE = Duration.ofSeconds(60);
 
-    private final String place;
+    private final String serverName;
     private final BackendUrl.Host address;
     private final ConnectionSettings settings;
     private final Semaphore permits;
@@ -78,11 +78,11 @@ public final class DirectConnectionPool implements ConnectionPool {
     /**
      * Creates a pool without connecting.
      *
-     * @param place the name of the server in messages
+     * @param serverName the name of the server in messages
      * @param address must have a port
      */
-    public DirectConnectionPool(String place, BackendUrl.Host address, ConnectionSettings settings) {
-        this.place = place;
+    public DirectConnectionPool(String serverName, BackendUrl.Host address, ConnectionSettings settings) {
+        this.serverName = serverName;
         this.address = address;
         this.settings = settings;
         this.permits = new Semaphore(settings.pool(), true);
@@ -91,7 +91,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     @Override
     public RedisConnection borrow(Deadline deadline) {
         if (!permits.tryAcquire()) { // a free connection is not left idle until a waiting thread has woken up
-            ConnectionPool.acquire(permits, deadline, place);
+            ConnectionPool.acquire(permits, deadline, serverName);
         }
         try {
             return lastUsed().orElseGet(() -> connect(deadline));
@@ -138,7 +138,8 @@ public final class DirectConnectionPool implements ConnectionPool {
         if (settings.tls().isEmpty() && Tls.isExpected(address, deadline)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    place + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
+                    serverName
+                            + " expects TLS on this port: the URL must begin with rediss, or valkeys, instead of redis");
         }
     }
 
@@ -178,8 +179,8 @@ public final class DirectConnectionPool implements ConnectionPool {
     }
 
     @Override
-    public String place() {
-        return place;
+    public String serverName() {
+        return serverName;
     }
 
     @Override
@@ -206,7 +207,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         try {
             socket = DeadlineSocket.connect(address, deadline);
         } catch (IOException e) {
-            throw RedisErrors.noConnection(place, e);
+            throw RedisErrors.noConnection(serverName, e);
         }
         try {
             Socket secured = settings.tls().isPresent() ? settings.tls().get().encrypt(socket, address) : socket;
@@ -219,7 +220,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         } catch (IOException | RuntimeException e) {
             BestEffort.quietly(socket::close);
             settings.tls().ifPresent(Tls::reload);
-            throw RedisErrors.noConnection(place, e);
+            throw RedisErrors.noConnection(serverName, e);
         }
     }
 

@@ -57,7 +57,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         }
         discard(connection);
         if (deadline.hasPassed()) {
-            throw RedisErrors.noConnection(place(), new TimeoutException());
+            throw RedisErrors.noConnection(serverName(), new TimeoutException());
         }
         if (result == IdleCheck.Result.BROKEN) {
             // the other idle connections are probably broken too, and there is no time to test each
@@ -76,7 +76,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         try {
             // after the connection was borrowed, so that the size of the pool limits how many requests read the
             // identity at a time
-            return new SharedRedisConnection(connection, identity(deadline).database(), place(), deadline);
+            return new SharedRedisConnection(connection, identity(deadline).database(), serverName(), deadline);
         } catch (RuntimeException | Error e) {
             runOnWorker(() -> pool.returnResource(connection));
             throw e;
@@ -109,7 +109,7 @@ public final class JedisConnectionPool implements ConnectionPool {
     }
 
     @Override
-    public String place() {
+    public String serverName() {
         return identity.flatMap(ServerIdentity::server)
                 .map(server -> "Redis at " + server)
                 .orElse("the Redis of the given client");
@@ -153,7 +153,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         PooledObject<Connection> connection = pool.getFactory().makeObject();
         try {
             long start = threads.clock().nanoTime();
-            ServerIdentity read = ServerIdentity.of(connection.getObject(), place());
+            ServerIdentity read = ServerIdentity.of(connection.getObject(), serverName());
             idleCheck.roundTripEnded(start);
             return read;
         } finally {
@@ -163,25 +163,25 @@ public final class JedisConnectionPool implements ConnectionPool {
 
     private <T> T mapErrors(Deadline deadline, Callable<T> work) {
         if (deadline.hasPassed()) {
-            throw RequestFailures.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(serverName());
         }
         try {
             return work.call();
         } catch (LockBackendException e) {
             throw e;
         } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place(), e);
+            throw RequestFailures.interrupted(serverName(), e);
         } catch (NoSuchElementException e) {
             if (e.getCause() == null) {
                 Causes.of(e).addReason(new TimeoutException("no connection in time"));
             }
             throw e.getCause() instanceof JedisException
-                    ? RedisErrors.noConnection(place(), e)
-                    : RedisErrors.allInUse(place(), e);
+                    ? RedisErrors.noConnection(serverName(), e)
+                    : RedisErrors.allInUse(serverName(), e);
         } catch (IllegalStateException e) {
             throw RedisErrors.closed(e);
         } catch (Exception e) {
-            throw RedisErrors.noConnection(place(), e);
+            throw RedisErrors.noConnection(serverName(), e);
         }
     }
 

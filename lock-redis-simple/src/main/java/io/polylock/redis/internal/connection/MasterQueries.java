@@ -21,13 +21,13 @@ public final class MasterQueries {
      *
      * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
      */
-    public static void lock(Lock lock, Duration longest, String place) {
+    public static void lock(Lock lock, Duration longest, String serverName) {
         try {
             if (!lock.tryLock() && !lock.tryLock(longest.toNanos(), TimeUnit.NANOSECONDS)) {
-                throw RequestFailures.noTimeLeft(place);
+                throw RequestFailures.noTimeLeft(serverName);
             }
         } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place, e);
+            throw RequestFailures.interrupted(serverName, e);
         }
     }
 

@@ -30,17 +30,18 @@ record ServerIdentity(Optional<String> database, Optional<String> server) {
      * Reads the identity.
      *
      * @param connection a new connection
-     * @param place the address of the server, for messages
+     * @param serverName the address of the server, for messages
      * @throws JedisDataException if the server cannot answer now, or does not permit PING
      * @throws LockBackendException if it answers PING without the text that was sent, which {@link SharedRedisConnection} needs
      */
-    static ServerIdentity of(Connection connection, String place) {
+    static ServerIdentity of(Connection connection, String serverName) {
         connection.sendCommand(Command.PING, TEXT);
         connection.sendCommand(Command.CLIENT, "INFO");
         if (!ReplyValues.text(connection.getOne()).equals(TEXT)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    place + " answers PING without its text, which shared connections need: open the locks by URL");
+                    serverName
+                            + " answers PING without its text, which shared connections need: open the locks by URL");
         }
         String info;
         try {

@@ -30,7 +30,7 @@ final class SharedRedisConnection implements RedisConnection {
     private final Connection connection;
     private final int soTimeout;
     private final Optional<String> database;
-    private final String place;
+    private final String serverName;
     private final byte[] pingText =
             Long.toHexString(ThreadLocalRandom.current().nextLong()).getBytes(UTF_8);
     private Deadline deadline;
@@ -49,13 +49,13 @@ final class SharedRedisConnection implements RedisConnection {
      * Wraps a connection without sending anything.
      *
      * @param database the original database of the client's connections, or empty if it is unknown; then no SELECT is sent
-     * @param place the address of the server, for messages
+     * @param serverName the address of the server, for messages
      */
-    SharedRedisConnection(Connection connection, Optional<String> database, String place, Deadline deadline) {
+    SharedRedisConnection(Connection connection, Optional<String> database, String serverName, Deadline deadline) {
         this.connection = connection;
         this.soTimeout = connection.getSoTimeout();
         this.database = database;
-        this.place = place;
+        this.serverName = serverName;
         this.deadline = deadline;
     }
 
@@ -135,7 +135,7 @@ final class SharedRedisConnection implements RedisConnection {
         }
         // a server that is loading or busy rejects PING and the request; the error of the request tells the outcome
         if (ping instanceof JedisDataException && readReplyOrError() instanceof JedisDataException error) {
-            throw RedisErrors.refused(place, error);
+            throw RedisErrors.refused(serverName, error);
         }
         throw returnedByApplication(Outcome.UNKNOWN, "in a transaction (MULTI), or with unread replies");
     }
@@ -164,13 +164,13 @@ final class SharedRedisConnection implements RedisConnection {
                 && !RedisErrors.isUnknownCommand(error)) {
             throw new LockBackendException(
                     Outcome.UNKNOWN,
-                    place + " did not select database " + database.orElse("") + ": " + error.getMessage(),
+                    serverName + " did not select database " + database.orElse("") + ": " + error.getMessage(),
                     error);
         }
     }
 
     private LockBackendException returnedByApplication(Outcome outcome, String state) {
         return new LockBackendException(
-                outcome, "the application returned a connection to " + place + " to its pool " + state);
+                outcome, "the application returned a connection to " + serverName + " to its pool " + state);
     }
 }

@@ -50,8 +50,8 @@ public final class ClosableScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public String place() {
-        return executor.place();
+    public String serverName() {
+        return executor.serverName();
     }
 
     @Override

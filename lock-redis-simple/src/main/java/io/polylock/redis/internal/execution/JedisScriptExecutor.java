@@ -52,7 +52,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     @Override
     public Object run(Script.Call call, QueueKind queue, Deadline deadline) {
         if (deadline.hasPassed()) {
-            throw RequestFailures.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(serverName());
         }
         GuardArgument guard = new GuardArgument();
         FutureTask<Object> reply = new FutureTask<>(() -> executeOnCurrentPool(call, guard));
@@ -64,7 +64,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         } catch (ExecutionException e) {
             throw failure(e.getCause() == null ? e : e.getCause(), guard);
         } catch (TimeoutException e) {
-            throw guard.withdraw() ? RedisErrors.queuedTooLong(place()) : RedisErrors.noAnswer(place(), e);
+            throw guard.withdraw() ? RedisErrors.queuedTooLong(serverName()) : RedisErrors.noAnswer(serverName(), e);
         } finally {
             reply.cancel(true); // ends the worker's wait for a connection, or for the client's next attempt
         }
@@ -83,7 +83,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
     }
 
     @Override
-    public String place() {
+    public String serverName() {
         return "the Redis of the given " + client.getClass().getSimpleName();
     }
 
@@ -102,7 +102,7 @@ public final class JedisScriptExecutor implements ScriptExecutor {
                 } catch (InterruptedException e) {
                     interrupted = true;
                     if (guard.withdrawIfUnsent()) {
-                        throw RequestFailures.interrupted(place(), e);
+                        throw RequestFailures.interrupted(serverName(), e);
                     }
                 }
             }
@@ -163,20 +163,20 @@ public final class JedisScriptExecutor implements ScriptExecutor {
         if (sends == 0) {
             return RedisErrors.find(error, IllegalStateException.class).isPresent()
                     ? RedisErrors.closed(error)
-                    : RedisErrors.noConnection(place(), error);
+                    : RedisErrors.noConnection(serverName(), error);
         }
         if (error.getCause() instanceof JedisRedirectionException redirection && !guard.wasSentBeforeRejection()) {
             // a cluster client reports a redirection as the cause only if no attempt failed otherwise
             return new LockBackendException(
                     Outcome.NOT_APPLIED,
-                    "no node of " + place() + " accepted the request: " + redirection.getMessage(),
+                    "no node of " + serverName() + " accepted the request: " + redirection.getMessage(),
                     error);
         }
         Optional<JedisDataException> rejection = RedisErrors.find(error, JedisDataException.class);
         if (rejection.isEmpty()) {
-            return RedisErrors.noAnswer(place(), error);
+            return RedisErrors.noAnswer(serverName(), error);
         }
-        LockBackendException refusal = RedisErrors.refused(place(), rejection.get());
+        LockBackendException refusal = RedisErrors.refused(serverName(), rejection.get());
         return sends == 1 && !isFromHandshake(rejection.get())
                 ? refusal
                 : new LockBackendException(

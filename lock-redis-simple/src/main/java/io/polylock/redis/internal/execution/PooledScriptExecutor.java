@@ -67,7 +67,8 @@ public final class PooledScriptExecutor implements NodeExecutor {
             BackendThreads threads, ConnectionPool pool, int connections, ReplicaAcknowledgement replicas) {
         this.pool = pool;
         int limit = connections < 0 ? Integer.MAX_VALUE : connections;
-        var shared = new RequestQueue.Pool(threads, limit, pool::place, () -> RedisErrors.queuedTooLong(pool.place()));
+        var shared = new RequestQueue.Pool(
+                threads, limit, pool::serverName, () -> RedisErrors.queuedTooLong(pool.serverName()));
         this.acquireSenders = new SenderThreads(threads);
         this.holderSenders = new SenderThreads(threads);
         this.acquireQueue = newQueue(AcquireLimiter.unreserved(limit), shared, acquireSenders);
@@ -116,8 +117,8 @@ public final class PooledScriptExecutor implements NodeExecutor {
     }
 
     @Override
-    public String place() {
-        return pool.place();
+    public String serverName() {
+        return pool.serverName();
     }
 
     @Override
@@ -135,7 +136,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
     private void runBatch(List<BatchedRequest<Script.Call, Object>> requests) {
         Deadline deadline = BatchedRequest.latestDeadline(requests);
         requireTime(deadline);
-        ConnectionPool.acquire(turns, deadline, place());
+        ConnectionPool.acquire(turns, deadline, serverName());
         try {
             execute(requests, deadline);
         } finally {
@@ -167,7 +168,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
             return result;
         } catch (LockBackendException | JedisDataException e) {
             LockBackendException failure = e instanceof JedisDataException error
-                    ? RedisErrors.refused(place(), error)
+                    ? RedisErrors.refused(serverName(), error)
                     : (LockBackendException) e;
             reusable = !RedisErrors.concernsServer(failure);
             if (!reusable) {
@@ -178,7 +179,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
             if (!RedisErrors.isTimeout(e)) {
                 pool.discardIdle(connection);
             }
-            throw RedisErrors.noAnswer(place(), e);
+            throw RedisErrors.noAnswer(serverName(), e);
         } finally {
             if (reusable) {
                 pool.release(connection);
@@ -196,7 +197,7 @@ public final class PooledScriptExecutor implements NodeExecutor {
 
     private void requireTime(Deadline deadline) {
         if (deadline.hasPassed()) {
-            throw RequestFailures.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(serverName());
         }
     }
 }

@@ -30,15 +30,15 @@ public record ReplicaAcknowledgement(int count, Duration within) {
      * @throws LockBackendException with an unknown outcome if they did not in time, because a replica without the write may become
      *     the master
      */
-    void await(RedisConnection connection, Deadline deadline, String place) {
+    void await(RedisConnection connection, Deadline deadline, String serverName) {
         long left = deadline.remainingMillis();
         long millis = Math.min(within.toMillis(), left - Math.max(LEAST_MARGIN_MILLIS, left / 8));
         if (millis <= 0) {
-            throw unknown(place, "there was no time left for any of " + count + " replicas to acknowledge it");
+            throw unknown(serverName, "there was no time left for any of " + count + " replicas to acknowledge it");
         }
         if (!connection.connection().isConnected()) {
             // Jedis would connect again, and a new connection has no writes to wait for
-            throw unknown(place, "its connection was closed before a replica acknowledged it");
+            throw unknown(serverName, "its connection was closed before a replica acknowledged it");
         }
         Object reply;
         try {
@@ -49,19 +49,19 @@ public record ReplicaAcknowledgement(int count, Duration within) {
                 throw new JedisConnectionException("the WAIT for replicas failed: " + e.getMessage(), e);
             }
             throw new LockBackendException(
-                    Outcome.UNKNOWN, place + " applied it, but does not wait for replicas: " + e.getMessage(), e);
+                    Outcome.UNKNOWN, serverName + " applied it, but does not wait for replicas: " + e.getMessage(), e);
         }
         if (!(reply instanceof Long acknowledged && acknowledged >= count)) {
             throw unknown(
-                    place,
+                    serverName,
                     reply + " of " + count + " replicas acknowledged it within " + millis
                             + " ms (if they lag, raise replicasWithin and the timeout of requests)");
         }
     }
 
-    private static LockBackendException unknown(String place, String what) {
+    private static LockBackendException unknown(String serverName, String what) {
         return new LockBackendException(
                 Outcome.UNKNOWN,
-                place + " applied it, but " + what + "; whether it would survive a failover is unknown");
+                serverName + " applied it, but " + what + "; whether it would survive a failover is unknown");
     }
 }

@@ -110,7 +110,7 @@ final class ScriptBatch {
             } catch (JedisNoScriptException e) {
                 notCached.add(request);
             } catch (JedisDataException e) {
-                LockBackendException failure = RedisErrors.refused(executor.place(), e);
+                LockBackendException failure = RedisErrors.refused(executor.serverName(), e);
                 request.failed(failure);
                 if (RedisErrors.concernsServer(failure)) {
                     serverError = Optional.of(failure);
@@ -152,7 +152,7 @@ final class ScriptBatch {
         for (BatchedRequest<Script.Call, Object> request : notCached) {
             Script.Call call = request.content();
             if (request.deadline().hasPassed()) {
-                request.failed(RequestFailures.noTimeLeft(executor.place()));
+                request.failed(RequestFailures.noTimeLeft(executor.serverName()));
             } else {
                 connection.send(sentAsText.add(call.script()) ? call.byText() : call.byDigest());
                 sent.add(request);
@@ -166,7 +166,7 @@ final class ScriptBatch {
             return;
         }
         try {
-            replicas.await(connection, deadline, executor.place());
+            replicas.await(connection, deadline, executor.serverName());
             unacknowledged.forEach(BatchedRequest::answered);
         } catch (LockBackendException e) {
             unacknowledged.keySet().forEach(request -> request.failed(e));

@@ -24,7 +24,7 @@ public interface ScriptExecutor extends AutoCloseable {
     }
 
     /** The address of the server, for messages. */
-    String place();
+    String serverName();
 
     @Override
     void close();

@@ -45,7 +45,7 @@ public final class ServerCheck {
         RedisConnection connection = pool.borrow(deadline);
         boolean answered = false;
         try {
-            check(connection, pool.place(), deadline.within(TIME_LIMIT));
+            check(connection, pool.serverName(), deadline.within(TIME_LIMIT));
             answered = true;
         } catch (JedisException ignored) {
             // the script that follows reports the error
@@ -61,13 +61,13 @@ public final class ServerCheck {
         }
     }
 
-    private void check(RedisConnection connection, String place, Deadline deadline) {
+    private void check(RedisConnection connection, String serverName, Deadline deadline) {
         String info;
         try {
             info = ReplyValues.text(connection.exchange(new CommandArguments(Command.INFO), deadline));
         } catch (JedisException e) {
             if (e instanceof JedisDataException error && RedisErrors.isConnectionRejected(error)) {
-                throw RedisErrors.refused(place, error);
+                throw RedisErrors.refused(serverName, error);
             }
             done = true;
             if (e instanceof JedisDataException) {
@@ -79,15 +79,16 @@ public final class ServerCheck {
         if (version.find() && isTooOld(version) && !supportsGetex(connection, deadline)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    place + " is Redis " + version.group(1) + ", which is too old: locks need Redis 6.2 or later");
+                    serverName + " is Redis " + version.group(1) + ", which is too old: locks need Redis 6.2 or later");
         }
         if (info.contains("slave_read_only:0")) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    place + " is a replica that accepts writes, which its master does not get; connect to the master");
+                    serverName
+                            + " is a replica that accepts writes, which its master does not get; connect to the master");
         }
         done = true;
-        eviction.check(place, info);
+        eviction.check(serverName, info);
     }
 
     private static boolean isTooOld(Matcher version) {

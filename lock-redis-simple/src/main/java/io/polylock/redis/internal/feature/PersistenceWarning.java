@@ -49,7 +49,7 @@ final class PersistenceWarning {
     private void warn(String setting) {
         SafeLog.log(
                 Level.WARNING,
-                executor.place() + " may forget locks unnoticed in a crash, so that its quorum grants them twice ("
+                executor.serverName() + " may forget locks unnoticed in a crash, so that its quorum grants them twice ("
                         + setting
                         + "): set appendonly yes and appendfsync always, or set appendonly no and save \"\" and delete dump.rdb");
     }

@@ -53,7 +53,7 @@ public final class RedisInspection implements Inspection {
         }
         Deadline deadline = Deadline.in(answerWithin);
         Object reply = executor.run(calls.scan(cursor, limit), QueueKind.ACQUIRE, deadline);
-        ScanPage page = ScanPage.of(reply, executor.place());
+        ScanPage page = ScanPage.of(reply, executor.serverName());
         List<FoundLock> locks = locks(page.found());
         return new Page(locks.isEmpty() ? List.of() : holders(locks, deadline), page.next());
     }
@@ -70,7 +70,7 @@ public final class RedisInspection implements Inspection {
         if (reply instanceof List<?> record && holder.isPresent() && record.get(1) == null) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    "key \"" + keys.lock(name) + "\" of " + executor.place() + " holds a "
+                    "key \"" + keys.lock(name) + "\" of " + executor.serverName() + " holds a "
                             + ReplyValues.text(record.get(0)) + ", which is not a lock; nothing was deleted");
         }
         return holder;
@@ -82,9 +82,9 @@ public final class RedisInspection implements Inspection {
             return Optional.empty();
         }
         if (!(reply instanceof List<?> record && record.size() == 4)) {
-            throw RequestFailures.unexpected(executor.place(), reply);
+            throw RequestFailures.unexpected(executor.serverName(), reply);
         }
-        return Optional.of(ReplyParser.holder(name, record, ReplyValues.text(record.get(3)), executor.place()));
+        return Optional.of(ReplyParser.holder(name, record, ReplyValues.text(record.get(3)), executor.serverName()));
     }
 
     /** The locks among the keys that a SCAN found. Other keys may have the same prefix. */
@@ -104,8 +104,8 @@ public final class RedisInspection implements Inspection {
         List<Holder> holders = new ArrayList<>();
         for (int i = 0; i < locks.size(); i++) {
             FoundLock lock = locks.get(i);
-            holders.add(
-                    ReplyParser.holder(lock.name, lock.record, ReplyValues.text(companions.get(i)), executor.place()));
+            holders.add(ReplyParser.holder(
+                    lock.name, lock.record, ReplyValues.text(companions.get(i)), executor.serverName()));
         }
         return holders;
     }
@@ -124,7 +124,7 @@ public final class RedisInspection implements Inspection {
                     .toList();
         }
         if (!(reply instanceof List<?> companions && companions.size() == names.size())) {
-            throw RequestFailures.unexpected(executor.place(), reply);
+            throw RequestFailures.unexpected(executor.serverName(), reply);
         }
         return companions;
     }

@@ -21,12 +21,12 @@ public record RedisOperation<T>(
 
     /** Waits for the answer. */
     public T run(ScriptExecutor executor) {
-        return parser.apply(executor.run(call, queue, Deadline.in(answerWithin)), executor.place());
+        return parser.apply(executor.run(call, queue, Deadline.in(answerWithin)), executor.serverName());
     }
 
     /** Sends the request without a thread that waits for the answer. */
     CompletableFuture<T> submit(AsyncScriptExecutor executor) {
         return executor.submit(call, queue, Deadline.in(answerWithin))
-                .thenApply(reply -> parser.apply(reply, executor.place()));
+                .thenApply(reply -> parser.apply(reply, executor.serverName()));
     }
 }

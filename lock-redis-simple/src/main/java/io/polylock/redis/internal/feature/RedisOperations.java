@@ -58,8 +58,8 @@ public final class RedisOperations {
     public RedisOperation<Acquisition> acquire(LockRequest request) {
         Optional<QueuePosition> position = queuePosition(request);
         Script.Call call = request.isRead() ? calls.acquireRead(request, position) : calls.acquire(request, position);
-        return new RedisOperation<>(call, QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> {
-            Acquisition acquisition = replies.acquisition(reply, request.name(), place);
+        return new RedisOperation<>(call, QueueKind.ACQUIRE, request.answerWithin(), (reply, serverName) -> {
+            Acquisition acquisition = replies.acquisition(reply, request.name(), serverName);
             answered(request, position, reply);
             if (acquisition instanceof Acquisition.Contended && signals.isEmpty()) {
                 log.log(Level.INFO, polling);
@@ -82,27 +82,30 @@ public final class RedisOperations {
                     executor.requireOpen();
                     return batches.runAll(leases.stream().map(calls::renew).toList(), deadline);
                 },
-                reply -> LockReplies.ownership(reply, executor.place()),
+                reply -> LockReplies.ownership(reply, executor.serverName()),
                 (locks, deadline) -> executor.run(calls.probe(locks), QueueKind.ACQUIRE, deadline));
     }
 
     public RedisOperation<Ownership> release(LockRequest request) {
         Script.Call call =
                 request.isRead() ? calls.releaseRead(request) : calls.release(request, queuePosition(request));
-        return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), (reply, place) -> {
+        return new RedisOperation<>(call, QueueKind.HOLDER, request.answerWithin(), (reply, serverName) -> {
             boolean isForbidden = reply.equals(ReplyParser.HELD_WITHOUT_SIGNAL);
             if (isForbidden) {
                 log.warn(publishForbidden);
             }
             Optional<String> signalled = ReplyParser.signalledChannel(reply);
             signals.ifPresent(each -> each.released(request.name(), signalled));
-            return isForbidden || signalled.isPresent() ? Ownership.HELD : LockReplies.ownership(reply, place);
+            return isForbidden || signalled.isPresent() ? Ownership.HELD : LockReplies.ownership(reply, serverName);
         });
     }
 
     public RedisOperation<Object> holdBackReaders(LockRequest request) {
         return new RedisOperation<>(
-                calls.holdBackReaders(request), QueueKind.ACQUIRE, request.answerWithin(), (reply, place) -> reply);
+                calls.holdBackReaders(request),
+                QueueKind.ACQUIRE,
+                request.answerWithin(),
+                (reply, serverName) -> reply);
     }
 
     public RedisOperation<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
@@ -110,7 +113,7 @@ public final class RedisOperations {
                 calls.handOver(giver, heir),
                 QueueKind.HOLDER,
                 heir.answerWithin(),
-                (reply, place) -> replies.acquisition(reply, heir.name(), place));
+                (reply, serverName) -> replies.acquisition(reply, heir.name(), serverName));
     }
 
     /** With a giver, the request is the hand-over of a holder. */
@@ -120,8 +123,8 @@ public final class RedisOperations {
                 calls.join(request, giver, position),
                 giver.isPresent() ? QueueKind.HOLDER : QueueKind.ACQUIRE,
                 request.answerWithin(),
-                (reply, place) -> {
-                    Vote.Join vote = replies.join(reply, request.name(), place);
+                (reply, serverName) -> {
+                    Vote.Join vote = replies.join(reply, request.name(), serverName);
                     answered(request, position, reply);
                     return vote;
                 });
@@ -136,7 +139,7 @@ public final class RedisOperations {
                 calls.confirm(request, incarnation, token, maxSkew),
                 QueueKind.HOLDER,
                 request.answerWithin(),
-                (reply, place) -> replies.confirmation(reply, request.name(), place));
+                (reply, serverName) -> replies.confirmation(reply, request.name(), serverName));
     }
 
     RedisOperation<Memory> memory(Duration answerWithin) {
@@ -152,7 +155,8 @@ public final class RedisOperations {
                 calls.exchangeSettings(settings, ttl),
                 QueueKind.HOLDER,
                 answerWithin,
-                (reply, place) -> ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
+                (reply, serverName) ->
+                        ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
     }
 
     private Optional<QueuePosition> queuePosition(LockRequest request) {

@@ -35,9 +35,9 @@ public final class RedisErrors {
     private RedisErrors() {}
 
     /** An error while a connection was opened. Nothing of the request was sent. */
-    public static LockBackendException noConnection(String place, Throwable cause) {
+    public static LockBackendException noConnection(String serverName, Throwable cause) {
         Optional<LockBackendException> known =
-                find(cause, JedisDataException.class).flatMap(error -> known(place, error));
+                find(cause, JedisDataException.class).flatMap(error -> known(serverName, error));
         if (known.isPresent()) {
             return known.get();
         }
@@ -45,34 +45,34 @@ public final class RedisErrors {
         if (setting.isPresent()) {
             return failure(
                     Outcome.REFUSED,
-                    "no connection to " + place + ": the given client has an invalid setting: "
+                    "no connection to " + serverName + ": the given client has an invalid setting: "
                             + setting.get().getMessage(),
                     cause);
         }
         String text = String.valueOf(causes(cause).root().getMessage());
         if (text.contains("multiple hash slots") || text.contains("same hashslot")) {
-            return failure(Outcome.REFUSED, place + " " + SPLIT_BY_PREPROCESSOR, cause);
+            return failure(Outcome.REFUSED, serverName + " " + SPLIT_BY_PREPROCESSOR, cause);
         }
         String reason = TlsErrors.reason(cause)
                 .or(() -> ConnectionErrors.reason(causes(cause), text))
                 .orElse(text);
         Outcome outcome = TlsErrors.isWithoutTls(cause) ? Outcome.REFUSED : Outcome.NOT_APPLIED;
-        return failure(outcome, "no connection to " + place + ": " + reason, cause);
+        return failure(outcome, "no connection to " + serverName + ": " + reason, cause);
     }
 
     /** An error that the server sent as its reply. */
-    public static LockBackendException refused(String place, JedisDataException error) {
-        return known(place, error)
+    public static LockBackendException refused(String serverName, JedisDataException error) {
+        return known(serverName, error)
                 .orElseGet(() ->
-                        failure(Outcome.UNKNOWN, place + " answered with an error: " + error.getMessage(), error));
+                        failure(Outcome.UNKNOWN, serverName + " answered with an error: " + error.getMessage(), error));
     }
 
     /** An error after the request may have been sent. */
-    public static LockBackendException noAnswer(String place, Throwable cause) {
+    public static LockBackendException noAnswer(String serverName, Throwable cause) {
         String problem = isTimeout(cause)
                 ? " did not answer in time"
                 : " was lost during a request (" + causes(cause).root().getMessage() + ")";
-        return failure(Outcome.UNKNOWN, place + problem + "; whether it was applied is unknown", cause);
+        return failure(Outcome.UNKNOWN, serverName + problem + "; whether it was applied is unknown", cause);
     }
 
     /** Refused, because a closed client cannot be opened again. */
@@ -80,23 +80,23 @@ public final class RedisErrors {
         return new LockBackendException(Outcome.REFUSED, "the given Redis client is closed", cause);
     }
 
-    public static LockBackendException allInUse(String place) {
-        return new LockBackendException(Outcome.NOT_APPLIED, inUse(place));
+    public static LockBackendException allInUse(String serverName) {
+        return new LockBackendException(Outcome.NOT_APPLIED, inUse(serverName));
     }
 
-    public static LockBackendException allInUse(String place, Throwable cause) {
-        return new LockBackendException(Outcome.NOT_APPLIED, inUse(place), cause);
+    public static LockBackendException allInUse(String serverName, Throwable cause) {
+        return new LockBackendException(Outcome.NOT_APPLIED, inUse(serverName), cause);
     }
 
-    public static LockBackendException queuedTooLong(String place) {
+    public static LockBackendException queuedTooLong(String serverName) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "the connections to " + place
+                "the connections to " + serverName
                         + " were in use, or not yet open, until the time for the answer was over; nothing was sent");
     }
 
-    private static String inUse(String place) {
-        return "all connections to " + place + " are in use; give the client a larger pool";
+    private static String inUse(String serverName) {
+        return "all connections to " + serverName + " are in use; give the client a larger pool";
     }
 
     /** Returns whether the error concerns the server, so that other connections to it would get it too. */
@@ -136,18 +136,19 @@ public final class RedisErrors {
         return root instanceof SocketTimeoutException || root instanceof TimeoutException;
     }
 
-    private static Optional<LockBackendException> known(String place, JedisDataException error) {
+    private static Optional<LockBackendException> known(String serverName, JedisDataException error) {
         String message = String.valueOf(error.getMessage());
         if (List.of("CROSSSLOT", "MOVED", "ASK").contains(code(error))) {
-            return Optional.of(failure(Outcome.REFUSED, place + " " + OTHER_NODE + " (" + code(error) + ")", error));
+            return Optional.of(
+                    failure(Outcome.REFUSED, serverName + " " + OTHER_NODE + " (" + code(error) + ")", error));
         }
         if (message.contains("Unknown Redis command called from")) {
             String words = " does not support a command that locks need: it must be Redis 6.2 or later";
-            return Optional.of(failure(Outcome.REFUSED, place + words, error));
+            return Optional.of(failure(Outcome.REFUSED, serverName + words, error));
         }
         return SERVER_ERRORS
                 .meaning(message)
-                .map(known -> failure(known.outcome(), place + " " + known.words(), error));
+                .map(known -> failure(known.outcome(), serverName + " " + known.words(), error));
     }
 
     private static String code(JedisDataException error) {

@@ -53,9 +53,9 @@ public final class ReplyParser {
         this.keys = keys;
     }
 
-    public Acquisition acquisition(Object reply, LockName name, String place) {
-        requireNoForeignValue(reply, name, place);
-        return LockReplies.acquisition(reply, name, place);
+    public Acquisition acquisition(Object reply, LockName name, String serverName) {
+        requireNoForeignValue(reply, name, serverName);
+        return LockReplies.acquisition(reply, name, serverName);
     }
 
     /** The channel that a release has signalled. Any other text is an unexpected reply. */
@@ -63,41 +63,41 @@ public final class ReplyParser {
         return Optional.of(reply).map(ReplyValues::text).filter(text -> text.startsWith("polylock:"));
     }
 
-    public Vote.Join join(Object reply, LockName name, String place) {
+    public Vote.Join join(Object reply, LockName name, String serverName) {
         if (reply instanceof List<?> vote && vote.size() == 5) {
             return new Vote.Joined(
-                    LockReplies.token(vote.get(0), place),
+                    LockReplies.token(vote.get(0), serverName),
                     ReplyValues.text(vote.get(1)),
-                    Duration.of(LockReplies.number(vote.get(2), place), ChronoUnit.MICROS),
-                    LockReplies.number(vote.get(3), place),
-                    LockReplies.translate(OWNERS_BEFORE, ReplyValues.text(vote.get(4)), place));
+                    Duration.of(LockReplies.number(vote.get(2), serverName), ChronoUnit.MICROS),
+                    LockReplies.number(vote.get(3), serverName),
+                    LockReplies.translate(OWNERS_BEFORE, ReplyValues.text(vote.get(4)), serverName));
         }
-        requireNoForeignValue(reply, name, place);
-        return LockReplies.contended(reply, name, place);
+        requireNoForeignValue(reply, name, serverName);
+        return LockReplies.contended(reply, name, serverName);
     }
 
-    public static Memory memory(Object reply, String place) {
+    public static Memory memory(Object reply, String serverName) {
         if (reply.equals(FOREIGN_INCARNATION)) {
-            throw foreign(RedisKeys.INCARNATION, place);
+            throw foreign(RedisKeys.INCARNATION, serverName);
         }
         if (reply instanceof List<?> parts && parts.size() == 3) {
             return new Memory(
                     ReplyValues.text(parts.get(0)),
-                    Duration.of(LockReplies.number(parts.get(1), place), ChronoUnit.MICROS),
-                    LockReplies.number(parts.get(2), place));
+                    Duration.of(LockReplies.number(parts.get(1), serverName), ChronoUnit.MICROS),
+                    LockReplies.number(parts.get(2), serverName));
         }
-        throw RequestFailures.unexpected(place, reply);
+        throw RequestFailures.unexpected(serverName, reply);
     }
 
-    public Vote.Confirmation confirmation(Object reply, LockName name, String place) {
-        requireNoForeignValue(reply, name, place);
-        return LockReplies.translate(CONFIRMATIONS, reply, place);
+    public Vote.Confirmation confirmation(Object reply, LockName name, String serverName) {
+        requireNoForeignValue(reply, name, serverName);
+        return LockReplies.translate(CONFIRMATIONS, reply, serverName);
     }
 
     /** Returns whether the lock was free when the backend was added to its waiting list. */
-    public boolean isFree(Object reply, LockName name, String place) {
-        requireNoForeignValue(reply, name, place);
-        return LockReplies.translate(WATCHED, reply, place);
+    public boolean isFree(Object reply, LockName name, String serverName) {
+        requireNoForeignValue(reply, name, serverName);
+        return LockReplies.translate(WATCHED, reply, serverName);
     }
 
     /**
@@ -105,9 +105,9 @@ public final class ReplyParser {
      *
      * @param record begins with the type of the key, its value if it is a string, and its remaining TTL
      */
-    public static Holder holder(LockName name, List<?> record, String companion, String place) {
+    public static Holder holder(LockName name, List<?> record, String companion, String serverName) {
         if (!(record.get(2) instanceof Long millis)) {
-            throw RequestFailures.unexpected(place, record);
+            throw RequestFailures.unexpected(serverName, record);
         }
         String owner = ReplyValues.text(record.get(1) == null ? record.get(0) : record.get(1));
         Optional<String> readers =
@@ -115,22 +115,22 @@ public final class ReplyParser {
         return LockReplies.holder(name.value(), owner, millis, companion, readers);
     }
 
-    private void requireNoForeignValue(Object reply, LockName name, String place) {
+    private void requireNoForeignValue(Object reply, LockName name, String serverName) {
         if (reply.equals(LockReplies.FOREIGN_COMPANION)) {
-            throw foreign(RedisKeys.companion(keys.lock(name)), place);
+            throw foreign(RedisKeys.companion(keys.lock(name)), serverName);
         }
         if (reply.equals(FOREIGN_INCARNATION)) {
-            throw foreign(RedisKeys.INCARNATION, place);
+            throw foreign(RedisKeys.INCARNATION, serverName);
         }
         if (reply.equals(FOREIGN_WAITING_LIST)) {
-            throw foreign(RedisKeys.waitingList(keys.lock(name)), place);
+            throw foreign(RedisKeys.waitingList(keys.lock(name)), serverName);
         }
     }
 
-    private static LockBackendException foreign(String key, String place) {
+    private static LockBackendException foreign(String key, String serverName) {
         return new LockBackendException(
                 Outcome.REFUSED,
-                "key \"" + key.replace("\u0001", "\\x01").replace("\u0002", "\\x02") + "\" of " + place
+                "key \"" + key.replace("\u0001", "\\x01").replace("\u0002", "\\x02") + "\" of " + serverName
                         + " is reserved for Polylock but has a foreign value; nothing was changed");
     }
 }

@@ -108,15 +108,15 @@ public final class MasterLocator implements AutoCloseable {
         if (known.isEmpty() || suspected) {
             // sentinels that do not answer must leave time for the request to the known master
             Deadline queryDeadline = known.isPresent() ? MasterQueries.share(threads, deadline, 2) : deadline;
-            MasterQueries.lock(queryLock, threads.remaining(queryDeadline), place());
+            MasterQueries.lock(queryLock, threads.remaining(queryDeadline), serverName());
             try {
                 refresh(queryDeadline);
             } finally {
                 queryLock.unlock();
             }
         }
-        Host master =
-                known.orElseThrow(() -> RequestFailures.noTimeLeft(place())).server();
+        Host master = known.orElseThrow(() -> RequestFailures.noTimeLeft(serverName()))
+                .server();
         watch.start();
         return master;
     }
@@ -128,7 +128,7 @@ public final class MasterLocator implements AutoCloseable {
         }
     }
 
-    String place() {
+    String serverName() {
         String master = "the master '" + service + "' of the sentinels at " + sentinels;
         return known.map(named -> "Redis at " + named.server() + ", " + master).orElse(master);
     }
@@ -164,7 +164,7 @@ public final class MasterLocator implements AutoCloseable {
             awaitEndOfPause(deadline);
         }
         if (threads.remaining(deadline).isZero()) {
-            throw RequestFailures.noTimeLeft(place());
+            throw RequestFailures.noTimeLeft(serverName());
         }
         try {
             Optional<Master> before = known;
@@ -241,7 +241,7 @@ public final class MasterLocator implements AutoCloseable {
         }
         // after the deadline the last sentinel may have had too little time to answer
         unreachable = allAsked && answers == 0 && !threads.remaining(deadline).isZero();
-        throw known.isEmpty() || unreachable ? noAnswer(failures) : RequestFailures.noTimeLeft(place());
+        throw known.isEmpty() || unreachable ? noAnswer(failures) : RequestFailures.noTimeLeft(serverName());
     }
 
     /** Refused only if all sentinels refused, because otherwise another attempt may succeed. */
@@ -254,6 +254,6 @@ public final class MasterLocator implements AutoCloseable {
                         failure.outcome() == Outcome.REFUSED ? Outcome.REFUSED : Outcome.NOT_APPLIED,
                         "no sentinel names the master '" + service + "': " + failure.getMessage(),
                         failure))
-                .orElseGet(() -> RequestFailures.noTimeLeft(place()));
+                .orElseGet(() -> RequestFailures.noTimeLeft(serverName()));
     }
 }

@@ -76,13 +76,14 @@ public final class SentinelClient implements Sentinel {
             return replies;
         } catch (JedisDataException e) {
             throw String.valueOf(e.getMessage()).startsWith("ERR No such master")
-                    ? new LockBackendException(Outcome.REFUSED, pool.place() + " knows no master '" + service + "'", e)
-                    : RedisErrors.refused(pool.place(), e);
+                    ? new LockBackendException(
+                            Outcome.REFUSED, pool.serverName() + " knows no master '" + service + "'", e)
+                    : RedisErrors.refused(pool.serverName(), e);
         } catch (RuntimeException e) {
             if (!RedisErrors.isTimeout(e)) {
                 pool.failIfServerExpectsTls(deadline);
             }
-            throw RedisErrors.noConnection(pool.place(), e);
+            throw RedisErrors.noConnection(pool.serverName(), e);
         } finally {
             if (answered) {
                 pool.release(connection);
@@ -108,6 +109,7 @@ public final class SentinelClient implements Sentinel {
                         Long.parseLong(epoch));
             }
         }
-        throw new LockBackendException(Outcome.NOT_APPLIED, pool.place() + " does not name the address of the master");
+        throw new LockBackendException(
+                Outcome.NOT_APPLIED, pool.serverName() + " does not name the address of the master");
     }
 }

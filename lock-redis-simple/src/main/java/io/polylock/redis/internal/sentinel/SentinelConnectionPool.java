@@ -125,8 +125,8 @@ public final class SentinelConnectionPool implements ConnectionPool {
     }
 
     @Override
-    public String place() {
-        return locator.place();
+    public String serverName() {
+        return locator.serverName();
     }
 
     @Override
@@ -145,12 +145,13 @@ public final class SentinelConnectionPool implements ConnectionPool {
         borrowed.put(connection, server);
         try {
             if (!server.verified.get() && isReplica(connection, deadline)) {
-                throw RedisErrors.noConnection(place(), new IOException(server.address + " is a replica"));
+                throw RedisErrors.noConnection(serverName(), new IOException(server.address + " is a replica"));
             }
             server.verified.set(true);
             if (current.filter(server::equals)
                     .isEmpty()) { // it may have been replaced before this connection was added
-                throw RedisErrors.noConnection(place(), new IOException(server.address + " is no longer the master"));
+                throw RedisErrors.noConnection(
+                        serverName(), new IOException(server.address + " is no longer the master"));
             }
             return connection;
         } catch (RuntimeException | Error e) {
@@ -168,7 +169,7 @@ public final class SentinelConnectionPool implements ConnectionPool {
         } catch (JedisDataException notPermitted) {
             return false;
         } catch (JedisException e) {
-            throw RedisErrors.noConnection(place(), e);
+            throw RedisErrors.noConnection(serverName(), e);
         }
     }
 

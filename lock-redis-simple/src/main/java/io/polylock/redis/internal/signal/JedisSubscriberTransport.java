@@ -25,7 +25,7 @@ public final class JedisSubscriberTransport implements SubscriberTransport {
     }
 
     @Override
-    public String place() {
+    public String serverName() {
         return "the Redis of the given " + client.getClass().getSimpleName();
     }
 

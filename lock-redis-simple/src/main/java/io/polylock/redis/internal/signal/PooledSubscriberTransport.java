@@ -34,8 +34,8 @@ public final class PooledSubscriberTransport implements SubscriberTransport {
     }
 
     @Override
-    public String place() {
-        return pool.place();
+    public String serverName() {
+        return pool.serverName();
     }
 
     @Override

@@ -75,7 +75,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         try {
             subscriber.subscribe(lock, deadline);
             Object reply = executor.run(calls.watch(name, subscriber.channel(lock)), QueueKind.ACQUIRE, deadline);
-            if (replies.isFree(reply, name, executor.place())) {
+            if (replies.isFree(reply, name, executor.serverName())) {
                 context.execute(() -> subscription.deliver(SignalListener::released));
             }
 

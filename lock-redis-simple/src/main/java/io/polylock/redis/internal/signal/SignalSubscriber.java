@@ -61,23 +61,23 @@ public interface SignalSubscriber extends AutoCloseable {
      * @return the reason if the subscription was lost or refused instead
      * @throws io.polylock.LockBackendException if the time is over, or the wait is interrupted
      */
-    static Optional<Throwable> await(CompletableFuture<Void> confirmation, Deadline deadline, String place) {
+    static Optional<Throwable> await(CompletableFuture<Void> confirmation, Deadline deadline, String serverName) {
         try {
             confirmation.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
             return Optional.empty();
         } catch (ExecutionException e) {
             return Optional.of(Objects.requireNonNullElse(e.getCause(), e));
         } catch (TimeoutException e) {
-            throw RedisErrors.noConnection(place, e);
+            throw RedisErrors.noConnection(serverName, e);
         } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place, e);
+            throw RequestFailures.interrupted(serverName, e);
         }
     }
 
     /** The exception for one of the calls that have waited for a subscription in vain. */
-    static LockBackendException failure(Throwable reason, String place) {
+    static LockBackendException failure(Throwable reason, String serverName) {
         return reason instanceof LockBackendException known
                 ? new LockBackendException(known.outcome(), String.valueOf(known.getMessage()), known)
-                : RedisErrors.noConnection(place, reason);
+                : RedisErrors.noConnection(serverName, reason);
     }
 }

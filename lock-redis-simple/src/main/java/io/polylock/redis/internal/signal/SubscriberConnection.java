@@ -59,9 +59,10 @@ public final class SubscriberConnection implements SignalSubscriber {
     /** Concurrent calls share one connection attempt. */
     @Override
     public void subscribe(String lock, Deadline deadline) {
-        SignalSubscriber.await(open().confirmed, deadline, transport.place()).ifPresent(reason -> {
-            throw SignalSubscriber.failure(reason, transport.place());
-        });
+        SignalSubscriber.await(open().confirmed, deadline, transport.serverName())
+                .ifPresent(reason -> {
+                    throw SignalSubscriber.failure(reason, transport.serverName());
+                });
     }
 
     @Override

@@ -18,7 +18,7 @@ public interface SubscriberTransport extends AutoCloseable {
     void subscribe(JedisPubSub subscriber, String channel, Deadline deadline, Consumer<Runnable> abort);
 
     /** The address of the server, for messages. */
-    String place();
+    String serverName();
 
     @Override
     void close();

@@ -201,7 +201,7 @@ final class ScriptedCluster implements AutoCloseable {
         }
 
         @Override
-        public String place() {
+        public String serverName() {
             return address.toString();
         }
 

@@ -39,72 +39,74 @@ public final class RedissonErrors {
     private RedissonErrors() {}
 
     /** Converts the failure of a request. */
-    public static LockBackendException of(String place, Throwable failure) {
-        return serverError(place, failure).orElseGet(() -> clientError(place, failure));
+    public static LockBackendException of(String serverName, Throwable failure) {
+        return serverError(serverName, failure).orElseGet(() -> clientError(serverName, failure));
     }
 
-    private static LockBackendException clientError(String place, Throwable failure) {
+    private static LockBackendException clientError(String serverName, Throwable failure) {
         Throwable cause = root(failure);
         if (cause instanceof RedissonShutdownException) {
-            return unknown(place + ": its client was shut down during a request", cause);
+            return unknown(serverName + ": its client was shut down during a request", cause);
         }
         if (isBeforeSending(failure)) {
-            return noConnection(place, failure);
+            return noConnection(serverName, failure);
         }
         if (isMoved(failure) || cause instanceof RedisRedirectException) {
             return new LockBackendException(
-                    Outcome.NOT_APPLIED, place + " is moving this lock to another master (MOVED)", cause);
+                    Outcome.NOT_APPLIED, serverName + " is moving this lock to another master (MOVED)", cause);
         }
         if (cause instanceof RedisResponseTimeoutException) {
-            return noAnswer(place, cause);
+            return noAnswer(serverName, cause);
         }
         if (cause instanceof RedisNoScriptException) {
             return new LockBackendException(
-                    Outcome.NOT_APPLIED, place + " does not have a lock script in its cache", cause);
+                    Outcome.NOT_APPLIED, serverName + " does not have a lock script in its cache", cause);
         }
         if (cause.getClass() == RedisException.class) {
-            return unknown(place + " answered with an error: " + firstPart(cause), cause);
+            return unknown(serverName + " answered with an error: " + firstPart(cause), cause);
         }
-        return unknown(place + " was lost during a request (" + firstPart(cause) + ")", cause);
+        return unknown(serverName + " was lost during a request (" + firstPart(cause) + ")", cause);
     }
 
     /** Corrects the outcome of a failure after the request was withdrawn. */
-    public static LockBackendException notSent(String place, LockBackendException failure) {
+    public static LockBackendException notSent(String serverName, LockBackendException failure) {
         Throwable cause = root(failure);
         if (cause instanceof InterruptedException) {
-            return RequestFailures.interrupted(place, cause);
+            return RequestFailures.interrupted(serverName, cause);
         }
         if (cause instanceof RedissonShutdownException) {
-            return shutDown(place);
+            return shutDown(serverName);
         }
-        return cause instanceof TimeoutException ? noFreeConnection(place, cause) : noConnection(place, failure);
+        return cause instanceof TimeoutException
+                ? noFreeConnection(serverName, cause)
+                : noConnection(serverName, failure);
     }
 
-    public static LockBackendException noFreeConnection(String place, Throwable cause) {
+    public static LockBackendException noFreeConnection(String serverName, Throwable cause) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "all connections to " + place + " are in use, or none can be made; give the client a larger pool",
+                "all connections to " + serverName + " are in use, or none can be made; give the client a larger pool",
                 cause);
     }
 
     /** Converts a failure before the request was sent. */
-    public static LockBackendException noConnection(String place, Throwable failure) {
-        return serverError(place, failure).orElseGet(() -> connectionError(place, failure));
+    public static LockBackendException noConnection(String serverName, Throwable failure) {
+        return serverError(serverName, failure).orElseGet(() -> connectionError(serverName, failure));
     }
 
-    private static LockBackendException connectionError(String place, Throwable failure) {
+    private static LockBackendException connectionError(String serverName, Throwable failure) {
         Throwable cause = root(failure);
         if (isWithoutConnection(cause)) {
-            return noFreeConnection(place, cause);
+            return noFreeConnection(serverName, cause);
         }
         if (isInvalidAddress(failure)) {
             return new LockBackendException(
                     Outcome.REFUSED,
-                    "no connection to " + place + ": an address of its client is not redis://host:port");
+                    "no connection to " + serverName + ": an address of its client is not redis://host:port");
         }
         return new LockBackendException(
                 Causes.of(failure).has(NotSslRecordException.class) ? Outcome.REFUSED : Outcome.NOT_APPLIED,
-                "no connection to " + place + ": " + reason(failure),
+                "no connection to " + serverName + ": " + reason(failure),
                 cause);
     }
 
@@ -113,8 +115,8 @@ public final class RedissonErrors {
      *
      * @param last the failure of the previous attempt, which explains this one but does not decide its outcome
      */
-    public static LockBackendException notConnectedInTime(String place, Throwable last) {
-        LockBackendException before = noConnection(place, last);
+    public static LockBackendException notConnectedInTime(String serverName, Throwable last) {
+        LockBackendException before = noConnection(serverName, last);
         return new LockBackendException(Outcome.NOT_APPLIED, String.valueOf(before.getMessage()), before);
     }
 
@@ -149,41 +151,42 @@ public final class RedissonErrors {
     }
 
     /** The exception for such an answer if the client is not configured for a cluster. */
-    public static LockBackendException clusterNode(String place) {
+    public static LockBackendException clusterNode(String serverName) {
         return new LockBackendException(
                 Outcome.REFUSED,
-                place
+                serverName
                         + " is a node of a cluster, and this lock is on another node (MOVED): configure the cluster in a file of"
                         + " Redisson, as clusterServersConfig (redisson:file.yaml), or by Config.useClusterServers");
     }
 
-    public static LockBackendException noAnswer(String place, Throwable cause) {
-        return unknown(place + " did not answer in time", cause);
+    public static LockBackendException noAnswer(String serverName, Throwable cause) {
+        return unknown(serverName + " did not answer in time", cause);
     }
 
-    public static LockBackendException closedBeforeSending(String place, Throwable failure) {
+    public static LockBackendException closedBeforeSending(String serverName, Throwable failure) {
         return new LockBackendException(
                 Outcome.NOT_APPLIED,
-                "the backend of " + place + " was closed before the request was sent",
+                "the backend of " + serverName + " was closed before the request was sent",
                 root(failure));
     }
 
-    public static LockBackendException shutDown(String place) {
+    public static LockBackendException shutDown(String serverName) {
         return new LockBackendException(
-                Outcome.REFUSED, place + ": its client was shut down; close the lock manager before its client");
+                Outcome.REFUSED, serverName + ": its client was shut down; close the lock manager before its client");
     }
 
-    public static LockBackendException unconfirmedMaster(String place, Outcome outcome) {
+    public static LockBackendException unconfirmedMaster(String serverName, Outcome outcome) {
         return new LockBackendException(
                 outcome,
-                "the master of " + place + " has no replica, and the sentinels do not confirm that it is the master: a"
+                "the master of " + serverName
+                        + " has no replica, and the sentinels do not confirm that it is the master: a"
                         + " failover is running, or they do not reach it, or none of them answers");
     }
 
     /** Restores the interrupt of the thread, which the manager converts to an {@link InterruptedException}. */
-    public static LockBackendException interrupted(String place, Throwable cause) {
+    public static LockBackendException interrupted(String serverName, Throwable cause) {
         Thread.currentThread().interrupt();
-        return unknown("interrupted while waiting for " + place, cause);
+        return unknown("interrupted while waiting for " + serverName, cause);
     }
 
     /** True if the server does not know the digest of a script, so that it has done nothing. */
@@ -223,19 +226,19 @@ public final class RedissonErrors {
     }
 
     /** The exception for an error of the server, which may be anywhere in the chain of causes. */
-    private static Optional<LockBackendException> serverError(String place, Throwable failure) {
+    private static Optional<LockBackendException> serverError(String serverName, Throwable failure) {
         return Causes.of(failure).chain().stream()
                 .filter(RedisException.class::isInstance)
-                .flatMap(error -> explain(place, error).stream())
+                .flatMap(error -> explain(serverName, error).stream())
                 .findFirst();
     }
 
-    private static Optional<LockBackendException> explain(String place, Throwable error) {
+    private static Optional<LockBackendException> explain(String serverName, Throwable error) {
         return SERVER_ERRORS
                 .meaning(serverMessage(error))
                 .map(known -> quotesSecrets(error)
-                        ? new LockBackendException(known.outcome(), place + " " + known.words())
-                        : new LockBackendException(known.outcome(), place + " " + known.words(), error));
+                        ? new LockBackendException(known.outcome(), serverName + " " + known.words())
+                        : new LockBackendException(known.outcome(), serverName + " " + known.words(), error));
     }
 
     /** True if the message contains arguments of a command, as after a failed AUTH and for an unknown command. */

@@ -13,20 +13,20 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class EvictionCheck {
 
     private final RedissonInternals internals;
-    private final String place;
+    private final String serverName;
     private final Set<InetSocketAddress> asked = ConcurrentHashMap.newKeySet();
     private final EvictionWarning warning = new EvictionWarning();
 
-    public EvictionCheck(RedissonInternals internals, String place) {
+    public EvictionCheck(RedissonInternals internals, String serverName) {
         this.internals = internals;
-        this.place = place;
+        this.serverName = serverName;
     }
 
     /** Asks the master of a key for its policy, unless it has been asked. A master that does not tell causes no warning. */
     public void start(String key) {
         try {
             if (internals.masterAddress(key).filter(asked::add).isPresent()) {
-                internals.memoryInfo(key).thenAccept(info -> warning.check(place, info));
+                internals.memoryInfo(key).thenAccept(info -> warning.check(serverName, info));
             }
         } catch (RuntimeException e) {
             SafeLog.log(Level.DEBUG, "the eviction policy could not be read", e);

@@ -25,17 +25,17 @@ final class LazyConnector implements AutoCloseable {
 
     private final RedissonInternals internals;
     private final BackendThreads threads;
-    private final String place;
+    private final String serverName;
     private volatile boolean connected;
     private volatile Optional<Throwable> lastFailure = Optional.empty();
 
     @GuardedBy("this")
     private Optional<Future<?>> attempt = Optional.empty();
 
-    LazyConnector(RedissonInternals internals, BackendThreads threads, String place) {
+    LazyConnector(RedissonInternals internals, BackendThreads threads, String serverName) {
         this.internals = internals;
         this.threads = threads;
-        this.place = place;
+        this.serverName = serverName;
         this.connected = !internals.isLazy();
     }
 
@@ -51,19 +51,19 @@ final class LazyConnector implements AutoCloseable {
         try {
             currentAttempt().get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | RejectedExecutionException e) {
-            throw RedissonErrors.noConnection(place, e);
+            throw RedissonErrors.noConnection(serverName, e);
         } catch (CancellationException e) {
-            throw RedissonErrors.closedBeforeSending(place, e);
+            throw RedissonErrors.closedBeforeSending(serverName, e);
         } catch (TimeoutException e) {
             throw tooLate(e);
         } catch (InterruptedException e) {
-            throw RequestFailures.interrupted(place, e);
+            throw RequestFailures.interrupted(serverName, e);
         }
     }
 
     /** The failure of a request whose deadline has passed before the client is connected. */
     LockBackendException tooLate(TimeoutException timeout) {
-        return RedissonErrors.notConnectedInTime(place, lastFailure.orElse(timeout));
+        return RedissonErrors.notConnectedInTime(serverName, lastFailure.orElse(timeout));
     }
 
     /** Interrupts a running attempt. The threads must be closed already, so that no further one starts. */

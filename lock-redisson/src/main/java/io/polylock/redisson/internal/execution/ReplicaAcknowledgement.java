@@ -105,7 +105,7 @@ public final class ReplicaAcknowledgement {
         Duration half = Duration.ofMillis(deadline.remainingMillis() / 2 + 1);
         Duration within = internals.replicasWithin().compareTo(half) < 0 ? internals.replicasWithin() : half;
         if (deadline.hasPassed()) {
-            throw RequestFailures.noTimeLeft(executor.place());
+            throw RequestFailures.noTimeLeft(executor.serverName());
         }
         return internals.sendDigests(requests, deadline, Optional.of(within));
     }
@@ -130,7 +130,7 @@ public final class ReplicaAcknowledgement {
                 && counted == 0
                 && !(master.equals(internals.masterAddress(call.lockKey()))
                         && sentinelCheck.confirms(master.get(), deadline))) {
-            throw RedissonErrors.unconfirmedMaster(executor.place(), Outcome.UNKNOWN);
+            throw RedissonErrors.unconfirmedMaster(executor.serverName(), Outcome.UNKNOWN);
         }
         return new ScriptProgress.Done(lease.get(0));
     }
@@ -191,7 +191,7 @@ public final class ReplicaAcknowledgement {
     }
 
     private void warn(String reason) {
-        log.warn("leases on " + executor.place()
+        log.warn("leases on " + executor.serverName()
                 + " count without the acknowledgement of a replica, so a failover may lose them: the server " + reason
                 + "; permit it, or switch checkLockSyncedSlaves off");
     }
@@ -201,7 +201,8 @@ public final class ReplicaAcknowledgement {
     }
 
     private String unacknowledged() {
-        return "no replica of " + executor.place() + " acknowledged a lease in time, as checkLockSyncedSlaves requires;"
+        return "no replica of " + executor.serverName()
+                + " acknowledged a lease in time, as checkLockSyncedSlaves requires;"
                 + " raise slavesSyncTimeout, or switch the check off";
     }
 }

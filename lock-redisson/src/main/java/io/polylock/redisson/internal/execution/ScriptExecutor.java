@@ -54,24 +54,24 @@ public final class ScriptExecutor implements AutoCloseable {
     private final RedissonInternals internals;
     private final BackendThreads threads;
     private final LazyConnector connector;
-    private final String place;
+    private final String serverName;
 
     private final ExpiringFlag hasReconnected = new ExpiringFlag();
 
     /**
      * Sends nothing yet.
      *
-     * @param place the address of the server, for messages
+     * @param serverName the address of the server, for messages
      */
-    public ScriptExecutor(RedissonInternals internals, BackendThreads threads, String place) {
+    public ScriptExecutor(RedissonInternals internals, BackendThreads threads, String serverName) {
         this.internals = internals;
         this.threads = threads;
-        this.place = place;
-        this.connector = new LazyConnector(internals, threads, place);
+        this.serverName = serverName;
+        this.connector = new LazyConnector(internals, threads, serverName);
     }
 
-    public String place() {
-        return place;
+    public String serverName() {
+        return serverName;
     }
 
     /** Returns the reply of a script, or {@link ReplyValues#NOTHING} for a null. */
@@ -93,7 +93,9 @@ public final class ScriptExecutor implements AutoCloseable {
     /** The failure of a request whose deadline has passed in a queue. */
     LockBackendException notSentInTime() {
         TimeoutException timeout = new TimeoutException();
-        return connector.isConnected() ? RedissonErrors.noFreeConnection(place, timeout) : connector.tooLate(timeout);
+        return connector.isConnected()
+                ? RedissonErrors.noFreeConnection(serverName, timeout)
+                : connector.tooLate(timeout);
     }
 
     /** Connects, unless the client is connected. */
@@ -101,10 +103,10 @@ public final class ScriptExecutor implements AutoCloseable {
         requireOpen();
         try {
             if (internals.isShutDown()) {
-                throw RedissonErrors.shutDown(place);
+                throw RedissonErrors.shutDown(serverName);
             }
             if (deadline.hasPassed()) {
-                throw RequestFailures.noTimeLeft(place);
+                throw RequestFailures.noTimeLeft(serverName);
             }
             connector.await(deadline);
         } catch (LockBackendException e) {
@@ -121,20 +123,20 @@ public final class ScriptExecutor implements AutoCloseable {
             return ReplyValues.orNothing(future.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException | CancellationException e) {
             throw !internals.isCluster() && RedissonErrors.isMoved(e)
-                    ? RedissonErrors.clusterNode(place)
-                    : RedissonErrors.of(place, e);
+                    ? RedissonErrors.clusterNode(serverName)
+                    : RedissonErrors.of(serverName, e);
         } catch (TimeoutException e) {
             future.cancel(false);
-            throw RedissonErrors.noAnswer(place, e);
+            throw RedissonErrors.noAnswer(serverName, e);
         } catch (InterruptedException e) {
             future.cancel(false);
-            throw RedissonErrors.interrupted(place, e);
+            throw RedissonErrors.interrupted(serverName, e);
         }
     }
 
     public void requireOpen() {
         if (threads.isClosed()) {
-            throw new IllegalStateException("the backend of " + place + " is closed");
+            throw new IllegalStateException("the backend of " + serverName + " is closed");
         }
     }
 
@@ -205,7 +207,9 @@ public final class ScriptExecutor implements AutoCloseable {
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
             }
-            throw threads.isClosed() ? RedissonErrors.closedBeforeSending(place, e) : RedissonErrors.notSent(place, e);
+            throw threads.isClosed()
+                    ? RedissonErrors.closedBeforeSending(serverName, e)
+                    : RedissonErrors.notSent(serverName, e);
         }
     }
 

@@ -134,7 +134,7 @@ public final class ScriptQueues {
 
     private Master newMaster() {
         int connections = AcquireLimiter.unreserved(internals.poolSize());
-        var shared = new RequestQueue.Pool(threads, connections, executor::place, executor::notSentInTime)
+        var shared = new RequestQueue.Pool(threads, connections, executor::serverName, executor::notSentInTime)
                 .withSenders(threads.pool(SENDER), MOST_SENDERS);
         Repetitions repetitions = new Repetitions(internals, threads);
         Consumer<List<BatchedRequest<Supplier<ScriptCall>, Object>>> runBatch =

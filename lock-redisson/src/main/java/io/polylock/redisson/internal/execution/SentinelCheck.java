@@ -36,7 +36,7 @@ public final class SentinelCheck {
     private static final Duration SLOWEST_ANSWER = Duration.ofMillis(300);
 
     private final SentinelQuery query;
-    private final String place;
+    private final String serverName;
     private final OneTimeLog log = new OneTimeLog();
 
     private volatile Optional<InetSocketAddress> unconfirmed = Optional.empty();
@@ -47,15 +47,15 @@ public final class SentinelCheck {
     /** One question to all sentinels. */
     private record Poll(List<CompletableFuture<View>> answers, Deadline start) {}
 
-    public SentinelCheck(SentinelQuery query, String place) {
+    public SentinelCheck(SentinelQuery query, String serverName) {
         this.query = query;
-        this.place = place;
+        this.serverName = serverName;
     }
 
     /** To be called before a request is sent to a master. */
     void requireNotReplaced(InetSocketAddress master, Deadline deadline) {
         if (unconfirmed.equals(Optional.of(master)) && !confirms(master, deadline)) {
-            throw RedissonErrors.unconfirmedMaster(place, Outcome.NOT_APPLIED);
+            throw RedissonErrors.unconfirmedMaster(serverName, Outcome.NOT_APPLIED);
         }
     }
 
@@ -101,11 +101,12 @@ public final class SentinelCheck {
 
     /** Redisson does not need the command, so a user of the sentinels may lack the privilege to it. */
     private boolean isForbidden(Poll poll) {
-        boolean forbidden = poll.answers.stream().anyMatch(answer -> answer.handle((view, failure) ->
-                        failure != null && RedissonErrors.of(place, failure).outcome() == Outcome.REFUSED)
+        boolean forbidden = poll.answers.stream().anyMatch(answer -> answer.handle((view, failure) -> failure != null
+                        && RedissonErrors.of(serverName, failure).outcome() == Outcome.REFUSED)
                 .getNow(false));
         if (forbidden) {
-            log.warn("after a failover, the old master of " + place + " may grant locks until Redisson's next scan: the"
+            log.warn("after a failover, the old master of " + serverName
+                    + " may grant locks until Redisson's next scan: the"
                     + " sentinels do not permit the command SENTINEL MASTER; permit it");
         }
         return forbidden;

@@ -18,12 +18,12 @@ import java.util.Optional;
 /** Translates the replies that only the scripts of this backend have, and leaves the others to {@link LockReplies}. Thread-safe. */
 public final class ReplyParser {
 
-    private final String place;
+    private final String serverName;
     private final OneTimeLog log = new OneTimeLog();
 
-    /** @param place the address of the server, for messages */
-    public ReplyParser(String place) {
-        this.place = place;
+    /** @param serverName the address of the server, for messages */
+    public ReplyParser(String serverName) {
+        this.serverName = serverName;
     }
 
     /** The reply of ACQUIRE or HAND_OVER. */
@@ -31,33 +31,34 @@ public final class ReplyParser {
         if (reply.equals(LockReplies.FOREIGN_COMPANION)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    "the key for the fencing token of lock '" + name + "' on " + place
+                    "the key for the fencing token of lock '" + name + "' on " + serverName
                             + " holds a foreign value; nothing was changed");
         }
         if (reply instanceof List<?> foreign && foreign.size() == 1 && foreign.get(0) instanceof String type) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    "the key of lock '" + name + "' on " + place + " holds a " + type
+                    "the key of lock '" + name + "' on " + serverName + " holds a " + type
                             + " that does not expire, so it is no lock; nothing was changed: give the lock another name");
         }
-        return LockReplies.acquisition(reply, name, place);
+        return LockReplies.acquisition(reply, name, serverName);
     }
 
     /** The reply of RENEW. */
     public Ownership ownership(Object reply) {
         if (reply.equals(LockScripts.TAKEN_BY_READ_WRITE_LOCK)) {
-            log.warn("a lease on " + place
+            log.warn("a lease on " + serverName
                     + " is lost, because an RReadWriteLock of the same name has taken the lock: it does not respect"
                     + " RLocks, so give it a name of its own");
             return Ownership.OTHER_OWNER;
         }
-        return LockReplies.ownership(reply, place);
+        return LockReplies.ownership(reply, serverName);
     }
 
     /** The reply of RELEASE. */
     public Ownership releasedOwnership(Object reply) {
         if (reply.equals(LockScripts.HELD_UNSIGNALLED)) {
-            log.warn("releases of locks on " + place + " do not wake waiting clients, because this user may not publish"
+            log.warn("releases of locks on " + serverName
+                    + " do not wake waiting clients, because this user may not publish"
                     + " to channels of redisson_lock__channel:*");
             return Ownership.HELD;
         }
@@ -84,7 +85,7 @@ public final class ReplyParser {
                 && found.get(2) instanceof Long millis
                 && found.get(3) instanceof String companion
                 && found.get(4) instanceof String entries)) {
-            throw RequestFailures.unexpected(place, reply);
+            throw RequestFailures.unexpected(serverName, reply);
         }
         Optional<String> label =
                 owner.isEmpty() ? Optional.of(foreignLabel(type)) : ReaderGroups.label(entries, millis);

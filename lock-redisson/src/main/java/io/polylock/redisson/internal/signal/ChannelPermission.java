@@ -38,7 +38,7 @@ final class ChannelPermission {
         if (reply.equals(LockScripts.CHANNEL_FORBIDDEN)) {
             throw new LockBackendException(
                     Outcome.REFUSED,
-                    executor.place() + " does not permit this user to subscribe to the releases of a lock; permit"
+                    executor.serverName() + " does not permit this user to subscribe to the releases of a lock; permit"
                             + " +@pubsub and &redisson_lock__channel:*");
         }
         inDoubt = !reply.equals(LockScripts.ALL_CHANNELS_PERMITTED);

@@ -118,7 +118,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
         if (channels.size() < limit) {
             return;
         }
-        String message = executor.place() + " has release signals for " + limit
+        String message = executor.serverName() + " has release signals for " + limit
                 + " locks at a time, and further locks are polled; raise subscriptionsPerConnection";
         log.warn(message);
         throw new LockBackendException(Outcome.NOT_APPLIED, message);

@@ -47,10 +47,10 @@ public final class QuorumRenewal {
     private static final int MOST_WITHOUT_A_NODE = 10_000;
 
     private final Quorum quorum;
-    private final Set<Place> regaining = ConcurrentHashMap.newKeySet();
+    private final Set<LeaseOnNode> regaining = ConcurrentHashMap.newKeySet();
 
     /** Each with the task that forgets it when the lock has ended on the node. */
-    private final Map<Place, LockClock.Scheduled> notCounting = new ConcurrentHashMap<>();
+    private final Map<LeaseOnNode, LockClock.Scheduled> notCounting = new ConcurrentHashMap<>();
 
     /** The leases that may regain a node now, each with the mark of its latest attempt. A release removes its lease. */
     private final Map<OwnerToken, Object> mayRegain = new ConcurrentHashMap<>();
@@ -58,7 +58,7 @@ public final class QuorumRenewal {
     /** The leases that lack a node which has failed, each with the start of its attempt to regain it. */
     private final Map<OwnerToken, Runnable> withoutANode = new ConcurrentHashMap<>();
 
-    private record Place(OwnerToken owner, QuorumNode node) {}
+    private record LeaseOnNode(OwnerToken owner, QuorumNode node) {}
 
     public QuorumRenewal(Quorum quorum) {
         this.quorum = quorum;
@@ -106,7 +106,7 @@ public final class QuorumRenewal {
         if (ownership != Ownership.HELD) {
             var unused = forEach(count, Ownership.HELD, node -> node.releases().releaseInBackground(request));
             quorum.nodes().stream()
-                    .filter(node -> notCounting.containsKey(new Place(request.owner(), node)))
+                    .filter(node -> notCounting.containsKey(new LeaseOnNode(request.owner(), node)))
                     .forEach(node -> node.releases().releaseInBackground(request));
         }
         return ownership;
@@ -166,7 +166,7 @@ public final class QuorumRenewal {
             }
             var unused = forEach(count, Ownership.ABSENT, node -> {
                         if (count.isHeld()) {
-                            regain(new Place(request.owner(), node), request);
+                            regain(new LeaseOnNode(request.owner(), node), request);
                         }
                     })
                     .whenComplete((done, failure) -> mayRegain.remove(request.owner(), mark));
@@ -182,10 +182,10 @@ public final class QuorumRenewal {
                 request.answerWithin(),
                 OwnershipCount::isDecided,
                 (node, left) -> send.apply(node, left)
-                        .thenApply(answer ->
-                                answer == Ownership.HELD && notCounting.containsKey(new Place(request.owner(), node))
-                                        ? Ownership.ABSENT
-                                        : answer));
+                        .thenApply(answer -> answer == Ownership.HELD
+                                        && notCounting.containsKey(new LeaseOnNode(request.owner(), node))
+                                ? Ownership.ABSENT
+                                : answer));
     }
 
     private static BiFunction<QuorumNode, Duration, CompletableFuture<Ownership>> alone(LockRequest request) {
@@ -203,31 +203,32 @@ public final class QuorumRenewal {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    private void regain(Place place, LockRequest request) {
-        if (!mayRegain.containsKey(place.owner) || !regaining.add(place)) {
+    private void regain(LeaseOnNode onNode, LockRequest request) {
+        if (!mayRegain.containsKey(onNode.owner) || !regaining.add(onNode)) {
             return;
         }
-        LockClock.Scheduled forgetting = stopCounting(place, request);
-        var unused = place.node
+        LockClock.Scheduled forgetting = stopCounting(onNode, request);
+        var unused = onNode.node
                 .join(request, Optional.empty())
                 .thenCompose(vote -> vote instanceof Vote.Joined joined
                         ? count(request, alone(request.withTtl(SHORTEST_TTL))).thenAccept(count -> {
                             if (count.isHeld()) {
-                                notCounting.remove(place, forgetting);
+                                notCounting.remove(onNode, forgetting);
                                 forgetting.cancel();
                             } else if (count.isLost() && joined.before() == Vote.Joined.Before.FREE) {
-                                quorum.nodes().forEach(node -> stopCounting(new Place(place.owner, node), request));
-                                place.node.releases().releaseInBackground(request);
+                                quorum.nodes()
+                                        .forEach(node -> stopCounting(new LeaseOnNode(onNode.owner, node), request));
+                                onNode.node.releases().releaseInBackground(request);
                             }
                         })
                         : CompletableFuture.allOf())
-                .whenComplete((done, failure) -> regaining.remove(place));
+                .whenComplete((done, failure) -> regaining.remove(onNode));
     }
 
-    private LockClock.Scheduled stopCounting(Place place, LockRequest request) {
+    private LockClock.Scheduled stopCounting(LeaseOnNode onNode, LockRequest request) {
         Duration longest = quorum.rules().quarantine().plus(request.answerWithin());
-        LockClock.Scheduled forgetting = quorum.workers().after(longest, () -> notCounting.remove(place));
-        Optional.ofNullable(notCounting.put(place, forgetting)).ifPresent(LockClock.Scheduled::cancel);
+        LockClock.Scheduled forgetting = quorum.workers().after(longest, () -> notCounting.remove(onNode));
+        Optional.ofNullable(notCounting.put(onNode, forgetting)).ifPresent(LockClock.Scheduled::cancel);
         return forgetting;
     }
 }

@@ -7,7 +7,7 @@ import io.polylock.spi.LockClock;
 import java.time.Duration;
 
 /** The statements that a primary has left without an answer since it was chosen. Thread-safe. */
-final class Doubts {
+final class PrimaryStalls {
 
     private static final Duration STALL = Duration.ofSeconds(3);
 
@@ -27,7 +27,7 @@ final class Doubts {
     @GuardedBy("this")
     private boolean isNew;
 
-    Doubts(LockClock clock) {
+    PrimaryStalls(LockClock clock) {
         this.chosenNanos = clock.nanoTime();
         this.isShort = new ExpiringFlag(clock);
         this.isStalled = new ExpiringFlag(clock);

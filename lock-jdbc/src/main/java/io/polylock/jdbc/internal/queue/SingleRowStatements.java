@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  *
  * @param <R> the result of a request
  */
-public final class RowTurns<R> {
+public final class SingleRowStatements<R> {
 
     private static final int STATEMENT_PARTS = 8;
 
@@ -67,7 +67,7 @@ public final class RowTurns<R> {
     private final SingleStatement<R> statement;
     private final BusyRows rows;
 
-    RowTurns(Queues queues, int connections, Runner runner, SingleStatement<R> statement) {
+    SingleRowStatements(Queues queues, int connections, Runner runner, SingleStatement<R> statement) {
         this.queues = queues;
         this.threads = queues.executor().threads();
 
