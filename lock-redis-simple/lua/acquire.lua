@@ -1,3 +1,4 @@
+-- Generated from LockScripts.ACQUIRE. Edit that constant, not this file. This line is not sent.
 -- Acquires a lock. Returns the fencing token as text, or else a number: the holder's remaining TTL in ms,
 -- NO_TIME for a group of readers, or FOREIGN_HOLDER minus the TTL for a holder of another program.
 -- FOREIGN_COMPANION and TOKENS_USED_UP refuse the request.

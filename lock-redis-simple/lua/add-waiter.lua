@@ -1,3 +1,4 @@
+-- Generated from LockScripts.ADD_WAITER. Edit that constant, not this file. This line is not sent.
 -- Adds a backend to the waiting list, and says whether the lock is free. Does not use the second key, the companion.
 local lock_key, waiting_key = KEYS[1], KEYS[3]
 local own_channel = ARGV[1]

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.COMPANIONS. Edit that constant, not this file. This line is not sent.
 -- Returns the values of several companions, in the order of their keys.
 local companion_keys = KEYS
 

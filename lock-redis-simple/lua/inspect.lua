@@ -1,3 +1,4 @@
+-- Generated from LockScripts.INSPECT. Edit that constant, not this file. This line is not sent.
 -- Returns {type, value, remaining TTL in ms, companion}, or nil if the lock is free.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.PASS_ON. Edit that constant, not this file. This line is not sent.
 -- Signals the next waiting backend if the lock is free, because the last one no longer needs it or does not respond.
 local lock_key, waiting_key = KEYS[1], KEYS[2]
 local NOT_SIGNALLED, SIGNALLED = 0, 1

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.PROBE_CHANNEL. Edit that constant, not this file. This line is not sent.
 -- Publishes an empty message, unless the server is a replica. Returns the number of subscribers.
 local any_key, channel = KEYS[1], ARGV[1]
 

@@ -1,3 +1,4 @@
+-- Generated from ScriptCalls.PROBE. Edit that constant, not this file. This line is not sent.
 -- Returns a character for each lock: 1 if it is taken, and 0 if not.
 local lock_keys = KEYS
 local NO_KEY = -2

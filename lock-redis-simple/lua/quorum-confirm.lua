@@ -1,3 +1,4 @@
+-- Generated from QuorumScripts.CONFIRM. Edit that constant, not this file. This line is not sent.
 -- Stores the fencing token that a quorum has agreed on. FORGOTTEN means that the server has lost its data since the join.
 local lock_key, companion_key, incarnation_key = KEYS[1], KEYS[2], KEYS[3]
 local owner, token_text, label, max_skew_us, id_at_join = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]

@@ -1,3 +1,4 @@
+-- Generated from QuorumScripts.JOIN. Edit that constant, not this file. This line is not sent.
 -- Acquires a lock on one node of a quorum, or takes it over from the giver unless that is empty.
 -- Returns {token, incarnation id, its age in us, the clock in us, previous owner} as text, or a number as acquire.lua does.
 -- The channel and the command that adds it to the waiting list are present only if the caller waits.

@@ -1,3 +1,4 @@
+-- Generated from QuorumScripts.READ_INCARNATION. Edit that constant, not this file. This line is not sent.
 -- Returns {incarnation id, its age in us, the clock in us} as text. First stores a new start time, unless that is empty.
 local incarnation_key = KEYS[1]
 local new_start, new_id = ARGV[1], ARGV[2]

@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.ACQUIRE. Edit that constant, not this file. This line is not sent.
 -- Starts or joins a group of readers. Returns the fencing token as text, or a number as acquire.lua does.
 -- If readers are held back or the group is full, the number is the time in ms until a retry.
 -- The channel and the command that adds it to the waiting list are present only if the caller waits.

@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.HOLD_BACK. Edit that constant, not this file. This line is not sent.
 -- Holds back new readers for ttl ms, if a group holds the lock. The first argument and the reply are not used.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local ttl = ARGV[2]

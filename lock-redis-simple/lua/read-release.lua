@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.RELEASE. Edit that constant, not this file. This line is not sent.
 -- Removes a reader. The last one frees the lock and signals all waiting backends. Only the first key is required.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]
 local owner = ARGV[1]

@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.RENEW. Edit that constant, not this file. This line is not sent.
 -- Renews one reader. The second key is the companion.
 local lock_key = KEYS[1]
 local owner, ttl = ARGV[1], ARGV[2]

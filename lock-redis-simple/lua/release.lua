@@ -1,3 +1,4 @@
+-- Generated from LockScripts.RELEASE. Edit that constant, not this file. This line is not sent.
 -- Releases a lock and signals one waiting backend. Returns the signalled channel, or one of the codes below.
 -- Only the first key is required. The caller's own channel is present if it waits for the lock too.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.REVOKE. Edit that constant, not this file. This line is not sent.
 -- Deletes a lock whose owner begins with a prefix, which may be empty. Leaves keys of other types alone.
 -- Returns the same as inspect.lua, and nil also for another owner.
 local lock_key, companion_key, waiting_key = KEYS[1], KEYS[2], KEYS[3]

@@ -1,3 +1,4 @@
+-- Generated from ScanScripts.SCAN. Edit that constant, not this file. This line is not sent.
 -- Reads one page of a scan, and returns {next cursor, {entry, ...}}.
 -- Ends after some 4,000 keys even if it has found fewer than wanted, because the server runs nothing else meanwhile.
 local cursor, pattern, wanted = ARGV[1], ARGV[2], ARGV[3]

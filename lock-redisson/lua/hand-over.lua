@@ -1,3 +1,4 @@
+-- Generated from LockScripts.HAND_OVER. Edit that constant, not this file. This line is not sent.
 -- Passes a lock from the giver to a new owner.
 -- Returns the fencing token as text, the remaining TTL in ms of another holder, or NO_TIME if the lock is free.
 local lock_key, companion_key = KEYS[1], KEYS[2]

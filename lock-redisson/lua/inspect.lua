@@ -1,3 +1,4 @@
+-- Generated from LockScripts.INSPECT. Edit that constant, not this file. This line is not sent.
 -- Returns {type, owner, TTL in ms, companion, entries}, or nil if the lock is free.
 -- The owner is empty if the object is no lock. The entries are those of a group of readers, if the user may read them.
 local lock_key, companion_key = KEYS[1], KEYS[2]

@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.ACQUIRE. Edit that constant, not this file. This line is not sent.
 -- Starts or joins a group of readers. Returns the same as acquire.lua.
 -- If readers are held back or the group is full, the number is the time in ms until a retry.
 local lock_key, companion_key = KEYS[1], KEYS[2]

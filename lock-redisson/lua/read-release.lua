@@ -1,3 +1,4 @@
+-- Generated from ReadScripts.RELEASE. Edit that constant, not this file. This line is not sent.
 -- Removes a reader. Returns HELD if others remain, and GROUP_ENDED if the lock is free now. The second argument is not used.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local owner, retention, publish, channel = ARGV[1], tonumber(ARGV[3]), ARGV[4], ARGV[5]

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.RELEASE. Edit that constant, not this file. This line is not sent.
 -- Releases a lock. Returns HELD plus the number of receivers of the signal, or another of the codes below.
 local lock_key, companion_key = KEYS[1], KEYS[2]
 local owner, publish, channel, retention = ARGV[1], ARGV[2], ARGV[3], tonumber(ARGV[4])

@@ -1,3 +1,4 @@
+-- Generated from LockScripts.RENEW. Edit that constant, not this file. This line is not sent.
 -- Renews one or more locks, all or none. Returns HELD, or the state of the first lock that is not held.
 -- KEYS: the lock and the companion of each lease. ARGV: the owner of each lease, the TTL and the retention in ms.
 local leases = #KEYS / 2

@@ -26,10 +26,17 @@ class LuaFilesTest {
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
     private static final Map<String, String> PREFIXES = Map.of("ReadScripts", "read-", "QuorumScripts", "quorum-");
 
+    private record Source(String constant, String text) {
+        String file() {
+            return "-- Generated from " + constant + ". Edit that constant, not this file. This line is not sent.\n"
+                    + text;
+        }
+    }
+
     @Test
     void redis() throws Exception {
-        Map<String, String> sent = scriptsOf("io.polylock.redis.internal");
-        sent.put("fenced-write.lua", FencedWrites.SCRIPT);
+        Map<String, Source> sent = scriptsOf("io.polylock.redis.internal");
+        sent.put("fenced-write.lua", new Source("FencedWrites.SCRIPT", FencedWrites.SCRIPT));
         assertFiles(ROOT.resolve("lock-redis-simple/lua"), sent);
     }
 
@@ -38,22 +45,23 @@ class LuaFilesTest {
         assertFiles(ROOT.resolve("lock-redisson/lua"), scriptsOf("io.polylock.redisson.internal"));
     }
 
-    private static void assertFiles(Path directory, Map<String, String> sent) throws IOException {
-        for (Map.Entry<String, String> script : sent.entrySet()) {
+    private static void assertFiles(Path directory, Map<String, Source> sent) throws IOException {
+        for (Map.Entry<String, Source> script : sent.entrySet()) {
             Path file = directory.resolve(script.getKey());
             if (Boolean.getBoolean("polylock.lua.update")) {
-                Files.writeString(file, script.getValue());
+                Files.writeString(file, script.getValue().file());
             }
             assertThat(Files.readString(file))
-                    .as(file + ", which -Dpolylock.lua.update=true rewrites")
-                    .isEqualTo(script.getValue());
+                    .as(file + ", which is generated: edit " + script.getValue().constant()
+                            + ", and then run this test with -Dpolylock.lua.update=true")
+                    .isEqualTo(script.getValue().file());
         }
         assertThat(directory.toFile().list()).containsExactlyInAnyOrderElementsOf(sent.keySet());
     }
 
     /** Finds the constants that are scripts, and names a file after each. */
-    private static Map<String, String> scriptsOf(String internalPackage) throws IllegalAccessException {
-        Map<String, String> scripts = new TreeMap<>();
+    private static Map<String, Source> scriptsOf(String internalPackage) throws IllegalAccessException {
+        Map<String, Source> scripts = new TreeMap<>();
         for (JavaClass type : new ClassFileImporter().importPackages(internalPackage + ".script")) {
             for (Field field : type.reflect().getDeclaredFields()) {
                 if (Modifier.isStatic(field.getModifiers())
@@ -61,7 +69,9 @@ class LuaFilesTest {
                     field.setAccessible(true);
                     String name = PREFIXES.getOrDefault(type.getSimpleName(), "")
                             + field.getName().toLowerCase(Locale.ROOT).replace('_', '-');
-                    scripts.put(name + ".lua", textOf(field.get(null)));
+                    scripts.put(
+                            name + ".lua",
+                            new Source(type.getSimpleName() + "." + field.getName(), textOf(field.get(null))));
                 }
             }
         }
