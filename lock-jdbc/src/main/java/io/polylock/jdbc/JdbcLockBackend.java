@@ -74,7 +74,7 @@ public final class JdbcLockBackend implements LockBackend {
         this.releases = queues.releases(
                 (connection, request) -> database.leasesOf(request).release(connection, request),
                 (connection, batch) -> database.get().releaseAll().run(connection, batch));
-        // has turns of its own, because the readers of a busy lock would keep it waiting
+        // has a queue of its own, because the readers of a busy lock would keep it waiting
         SingleRowStatements<Boolean> holdBacks = queues.unreservedStatements((connection, request) -> {
             database.get().readers().holdBack(connection, request);
             return true;

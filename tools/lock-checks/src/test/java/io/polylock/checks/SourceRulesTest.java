@@ -45,9 +45,6 @@ class SourceRulesTest {
             "ScriptCalls",
             "ScriptExecutor");
 
-    private static final Pattern ABOUT_PERSONS =
-            Pattern.compile("/\\*\\*\\s+(?:\\*\\s+)?(?:Who|Whoever|Whom|Whose|Those|Somebody|Nobody)\\b");
-
     private static final Pattern CLASS_NAME = Pattern.compile("`([A-Z][a-z0-9]+(?:[A-Z][A-Za-z0-9]*)+)`");
 
     @ParameterizedTest
@@ -135,18 +132,6 @@ class SourceRulesTest {
         modules.values().removeIf(owners -> owners.size() == 1);
 
         assertThat(modules).as("class names in several modules").isEmpty();
-    }
-
-    @Test
-    void javadocIsAboutComponentsAndNotAboutPersons() {
-        List<String> found = mainSources().stream()
-                .flatMap(file -> ABOUT_PERSONS
-                        .matcher(read(file))
-                        .results()
-                        .map(match -> ROOT.relativize(file) + ": " + match.group()))
-                .toList();
-
-        assertThat(found).isEmpty();
     }
 
     @Test

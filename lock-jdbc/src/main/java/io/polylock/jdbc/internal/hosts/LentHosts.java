@@ -89,7 +89,7 @@ public final class LentHosts {
                 || decide(session, new Server(host, server.get(), clock.nanoTime()));
     }
 
-    /** Lets each session ask its server again. */
+    /** The primary may have changed, so the next loan of each connection checks its server again. */
     public void distrust() {
         trusted.clear();
     }

@@ -34,10 +34,10 @@ import java.util.function.Supplier;
 public final class OperationExecutor implements AutoCloseable {
 
     /**
-     * An operation stops waiting for a connection when one of this many parts of its time is left, so that its statement can still
+     * An operation stops waiting for a connection or a row when one of this many parts of its time is left, so that its statement can still
      * finish.
      */
-    private static final int STATEMENT_PARTS = 8;
+    public static final int STATEMENT_PARTS = 8;
 
     /**
      * The caller waits this long beyond the deadline. An answer may just have arrived, and otherwise the socket's own timeout gives a

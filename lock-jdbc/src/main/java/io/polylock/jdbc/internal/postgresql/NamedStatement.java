@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A statement with named parameters on a connection. The operations of each lease use it in place of Jdbi, which parses and maps each
- * execution anew, so that an uncontended lock would take several times as long. All that the first lock of a process needs uses it too,
- * because loading the 500 classes of Jdbi takes longer than connecting.
+ * A statement with named parameters on a connection. No statement of the backend uses Jdbi; only {@code FencedTransactions} does. Jdbi parses
+ * and maps each execution anew, so an uncontended lock would take several times as long, and loading its 500 classes takes longer than
+ * connecting.
  *
  * @param waitEnd the end of the wait for a locked row, which gives the parameter {@code lockTimeout}
  */

@@ -32,12 +32,12 @@ public record Queues(OperationExecutor executor, DialectSource dialects, Request
         return new StatementQueue<>(this, executor.concurrency(), singles, shared);
     }
 
-    /** Turns for requests that leave some connections to renewals and releases. */
+    /** Statements for requests that leave some connections to renewals and releases. */
     public <R> SingleRowStatements<R> unreservedStatements(SingleStatement<R> statement) {
         return new SingleRowStatements<>(this, unreserved(), executor::runOnUnreservedConnection, statement);
     }
 
-    /** Turns for renewals, which wait for no other kind of request. */
+    /** Statements for renewals, which wait for no other kind of request. */
     public <R> SingleRowStatements<R> renewalStatements(SingleStatement<R> statement) {
         return new SingleRowStatements<>(this, executor.concurrency(), executor::run, statement);
     }

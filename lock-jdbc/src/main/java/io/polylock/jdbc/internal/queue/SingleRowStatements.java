@@ -29,8 +29,6 @@ import java.util.function.Consumer;
  */
 public final class SingleRowStatements<R> {
 
-    private static final int STATEMENT_PARTS = 8;
-
     /** {@link OperationExecutor#run} or {@link OperationExecutor#runOnUnreservedConnection}. */
     interface Runner {
         <T> T run(Deadline deadline, Operation<T> operation);
@@ -50,14 +48,14 @@ public final class SingleRowStatements<R> {
 
         /** The end of the wait for the row, which leaves the statement a part of the time. */
         Deadline lastStart() {
-            return deadline.plus(request.answerWithin().dividedBy(-STATEMENT_PARTS));
+            return deadline.plus(request.answerWithin().dividedBy(-OperationExecutor.STATEMENT_PARTS));
         }
     }
 
-    /** Requests that have no thread of their own. Each fills a batch. */
+    /** An asynchronous request has no thread to run its statement, so a sender of this queue runs it, as a batch of one. */
     private final RequestQueue<Call, R> repetitions;
 
-    /** Requests for locked rows take turns on one connection. */
+    /** A statement for a locked row waits in the database, so all of them share one connection. */
     private final RequestQueue<Call, R> forLockedRows;
 
     private final Queues queues;

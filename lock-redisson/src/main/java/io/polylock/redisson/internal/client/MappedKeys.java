@@ -47,7 +47,7 @@ public final class MappedKeys {
         this.mapper = mapper;
     }
 
-    /** Spares even the first call the other thread. Only for a mapper that is known to keep every name. */
+    /** For a mapper that is known to keep every name. The first call then need not check the mapper on another thread. */
     void expectUnchangedNames() {
         affixes = Optional.of(new Affixes("", ""));
     }

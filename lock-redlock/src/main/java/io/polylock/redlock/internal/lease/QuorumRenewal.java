@@ -49,13 +49,13 @@ public final class QuorumRenewal {
     private final Quorum quorum;
     private final Set<LeaseOnNode> regaining = ConcurrentHashMap.newKeySet();
 
-    /** Each with the task that forgets it when the lock has ended on the node. */
+    /** Nodes that a lease has joined without a confirmation, so they do not count. The task removes an entry when its lock has expired. */
     private final Map<LeaseOnNode, LockClock.Scheduled> notCounting = new ConcurrentHashMap<>();
 
-    /** The leases that may regain a node now, each with the mark of its latest attempt. A release removes its lease. */
+    /** Leases with a running attempt to regain nodes; the value identifies the latest attempt. A release removes the entry, so no join follows it. */
     private final Map<OwnerToken, Object> mayRegain = new ConcurrentHashMap<>();
 
-    /** The leases that lack a node which has failed, each with the start of its attempt to regain it. */
+    /** Leases that lack a node because it is down. When a node is back, the value starts the attempt to regain it. */
     private final Map<OwnerToken, Runnable> withoutANode = new ConcurrentHashMap<>();
 
     private record LeaseOnNode(OwnerToken owner, QuorumNode node) {}
