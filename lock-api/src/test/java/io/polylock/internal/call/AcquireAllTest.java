@@ -190,6 +190,22 @@ class AcquireAllTest {
         assertThat(call).isCompletedExceptionally();
     }
 
+    /** Rounds of the full size would ask for many later locks again after each busy one. */
+    @Test
+    void afterABusyLockTheRoundsStartSmall() throws Exception {
+        List<String> names = numbered(30);
+        IntStream.range(0, 30).forEach(index -> acquireByOtherClient(names.get(index), Duration.ofSeconds(1 + index)));
+        engineFixture.backend.onAcquire(request -> {
+            engineFixture.blockFor(Duration.ofMillis(1));
+            return request.get();
+        });
+
+        try (Leases leases = engineFixture.run(() -> acquireAll(names, HOUR))) {
+            assertThat(leases.all()).hasSize(30);
+        }
+        assertThat(engineFixture.backend.acquires.size()).as("requests").isLessThan(175);
+    }
+
     @Test
     void aWaitingCallCountsOnceTowardTheLimit() throws Exception {
         var unused = acquireByOtherClient("a", Duration.ofSeconds(2));
