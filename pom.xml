@@ -117,6 +117,8 @@
       module sets this phase and gradle.dependencies. GradleMetadataTest compares them with its dependencies.
     -->
     <gradle.phase>none</gradle.phase>
+    <!-- validate if -Dtest or -Dit.test names tests -->
+    <named-tests.phase>none</named-tests.phase>
     <!-- true in the modules that a release leaves out -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <!-- the runnable jar of the test kit; the polylock script runs the kit from the class path -->
@@ -543,6 +545,17 @@
               </artifacts>
             </configuration>
           </execution>
+          <execution>
+            <!-- runs only the named tests, whatever their tags, and fails the build if none has run -->
+            <id>named-tests</id>
+            <phase>${named-tests.phase}</phase>
+            <goals>
+              <goal>bsh-property</goal>
+            </goals>
+            <configuration>
+              <source>source(new File(session.getRequest().getMultiModuleProjectDirectory(), ".mvn/named-tests.bsh").getPath());</source>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -668,6 +681,28 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <id>named-unit-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <named-tests.phase>validate</named-tests.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <named-tests.phase>validate</named-tests.phase>
+      </properties>
     </profile>
     <profile>
       <!-- for the tests with the tag mysql. The server and the drivers are under the GPL or LGPL, and stay in the scope test. -->

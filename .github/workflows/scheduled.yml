@@ -57,5 +57,4 @@ jobs:
       - run: >-
           mvn -B -ntp verify "-Dgroups=${{ matrix.tags || '!twenty-jvms' }}"
           -pl lock-redis-simple,lock-redisson,lock-jdbc,lock-mongodb -am
-          -Dtest=none -Dit.test=${{ matrix.tests }}
-          -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+          -Dit.test=${{ matrix.tests }}

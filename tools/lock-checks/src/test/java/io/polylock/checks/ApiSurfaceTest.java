@@ -60,7 +60,7 @@ class ApiSurfaceTest {
         assertThat(added())
                 .as(
                         "public API that %s does not list; the file gets it by: mvn test -pl tools/lock-checks -am"
-                                + " -Dtest=ApiSurfaceTest -Dsurefire.failIfNoSpecifiedTests=false -D%s=true",
+                                + " -Dtest=ApiSurfaceTest -D%s=true",
                         FILE, UPDATE)
                 .isEmpty();
     }
