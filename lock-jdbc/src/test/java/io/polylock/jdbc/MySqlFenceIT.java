@@ -41,7 +41,7 @@ class MySqlFenceIT {
     Stream<DynamicTest> aLateHolderThatIgnoresAnErrorCommitsNothingAndLeavesThePoolUsable() {
         String hosts = "://127.0.0.1:" + SERVER.port() + ",localhost:" + SERVER.port()
                 + "/polylock?user=polylock&sslMode=DISABLED&autoReconnect=true";
-        return Stream.of("mysql:loadbalance", "mysql:replication", "mariadb:sequential")
+        return Stream.of("mysql", "mysql:loadbalance", "mysql:replication", "mariadb:sequential")
                 .flatMap(mode -> Stream.of(PoolLibrary.values())
                         .map(library -> DynamicTest.dynamicTest(library + ", " + mode, () -> {
                             PoolLibrary.Opened opened = library.open("jdbc:" + mode + hosts, PoolLibrary.Commit.AUTO);
@@ -72,8 +72,8 @@ class MySqlFenceIT {
                 assertThatException()
                         .isThrownBy(() -> connection.createStatement().execute("SELECT 1"));
                 connection.createStatement().execute("UPDATE counter SET n = 100");
+                connection.commit();
             }
-            connection.commit();
         }
     }
 
