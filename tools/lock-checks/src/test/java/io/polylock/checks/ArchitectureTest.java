@@ -262,6 +262,7 @@ class ArchitectureTest {
                 .containsOnly(
                         "DriverValue",
                         "DruidPool",
+                        "FailoverProxy",
                         "ForkedShell",
                         "LateWork",
                         "LoadedCollection",

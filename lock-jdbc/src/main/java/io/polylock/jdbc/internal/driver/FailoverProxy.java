@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import io.polylock.internal.support.BestEffort;
+import io.polylock.internal.support.SafeLog;
+import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
 import java.sql.Connection;
 import java.util.List;
@@ -19,21 +20,28 @@ public final class FailoverProxy {
     private FailoverProxy() {}
 
     /**
-     * Sets the flags with which the proxy refuses all statements and opens no new connection. Its own {@code close} would wait for a running
-     * statement, and could deadlock with it. Does nothing if there is no proxy.
+     * Sets the flags with which the proxy refuses all statements and opens no new connection. The flags are private, but the proxy's {@code close}
+     * would wait for a running statement, and could deadlock with it. Does nothing if there is no proxy.
      *
      * @param connection the result of {@link LentConnection#toPresentServer}
      */
     public static void markAsClosed(Connection connection) {
-        DriverValue.read(PROXY, connection, Object.class)
-                .ifPresent(proxy -> BestEffort.run("Connector/J may reconnect an aborted holder", () -> {
-                    Class<?> type =
-                            Class.forName(PROXY_CLASS, false, proxy.getClass().getClassLoader());
-                    for (String name : List.of("closedExplicitly", "isClosed")) {
-                        Field flag = type.getDeclaredField(name);
-                        flag.setAccessible(true);
-                        flag.setBoolean(proxy, true);
-                    }
-                }));
+        DriverValue.read(PROXY, connection, Object.class).ifPresent(FailoverProxy::setFlags);
+    }
+
+    private static void setFlags(Object proxy) {
+        try {
+            Class<?> type = Class.forName(PROXY_CLASS, false, proxy.getClass().getClassLoader());
+            for (String name : List.of("closedExplicitly", "isClosed")) {
+                Field flag = type.getDeclaredField(name);
+                flag.setAccessible(true);
+                flag.setBoolean(proxy, true);
+            }
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            SafeLog.logFailure(
+                    Level.WARNING,
+                    "this version of Connector/J may reconnect a holder that the fence has aborted; use one that Polylock supports",
+                    e);
+        }
     }
 }
