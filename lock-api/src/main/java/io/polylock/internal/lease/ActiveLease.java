@@ -271,7 +271,9 @@ public final class ActiveLease {
         } else if (step < loss.actions().size() + STEPS_BEFORE_ACTIONS) {
             runLossAction(loss.actions().get(step - STEPS_BEFORE_ACTIONS), cause);
         } else {
-            context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause);
+            String detail =
+                    cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
+            context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
         }
     }
 
