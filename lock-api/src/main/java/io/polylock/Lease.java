@@ -51,13 +51,14 @@ public interface Lease extends AutoCloseable {
     OptionalLong fencingToken();
 
     /**
-     * Returns whether the lease certainly excludes other holders now. The answer comes from local clocks, without a
-     * request to the store. It is false after the end of the validity and after a release. Once it is false, it stays
-     * false, and a loss is reported. A step of the wall clock ahead, as after a sleep of the machine, shortens the validity by its size.
+     * Returns whether the lease is still valid by the local clock, without a request to the store. If the store has lost the lock, or an
+     * operator has revoked it, this stays true until the next renewal. It is false after the end of the validity and after a release.
+     * Once it is false, it stays false, and a loss is reported. If the wall clock jumps ahead, as after a sleep of the machine, the lease
+     * ends earlier by as much.
      */
     boolean isHeld();
 
-    /** Returns how long the lease certainly excludes other holders if it is not renewed. Zero if it is not held. */
+    /** Returns how long the lease stays valid by the local clock if it is not renewed. Zero if it is not held. */
     Duration remaining();
 
     /**

@@ -91,7 +91,8 @@ public final class LockManager implements AutoCloseable {
     }
 
     /**
-     * Returns a lock with a TTL of 30 s and renewal. Does not send a request to the store.
+     * Names a lock with a TTL of 30 s and renewal, but does not acquire it: {@code acquire}, {@code tryAcquire}, {@code run} and
+     * {@code call} of the result do that. Sends no request to the store.
      *
      * @param name 1 to 255 code points, not blank, well-formed, without control characters
      * @throws IllegalArgumentException if the name is invalid; the message contains the reason

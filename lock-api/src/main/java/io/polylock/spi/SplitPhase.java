@@ -11,6 +11,7 @@ import java.util.Optional;
  * operations of a feature work only if the backend declares that feature. Thread-safe.
  *
  * @deprecated The library does not call it. The manager uses {@link AsyncRequests}, and a quorum {@link AsyncQuorumMember}.
+ * @hidden
  */
 @Deprecated
 public non-sealed interface SplitPhase extends BackendFeature {

@@ -3,6 +3,7 @@ package com.example.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.polylock.DistributedLock;
@@ -13,6 +14,10 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
 import io.polylock.ManagerOptions;
+import io.polylock.ThreadLocks;
+import io.polylock.memory.MemoryLockBackend;
+import io.polylock.memory.MemoryStore;
+import io.polylock.memory.VirtualClock;
 import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -114,6 +120,52 @@ class UsageTest {
 
         assertThat(file.join()).isEqualTo("export.csv");
         assertThat(locks.holder("export")).isEmpty();
+    }
+
+    @Test
+    void aLeaseWithAFixedTimeEndsDuringLongerWork() {
+        VirtualClock clock = new VirtualClock();
+        ManagerOptions options = ManagerOptions.DEFAULTS.withClock(clock);
+        try (LockManager virtual = LockManager.of(MemoryLockBackend.of(MemoryStore.on(clock)), options)) {
+            assertThatNoException()
+                    .isThrownBy(() -> withLeaseTime(virtual, () -> clock.advance(Duration.ofSeconds(9))));
+            assertThatExceptionOfType(LeaseLostException.class)
+                    .isThrownBy(() -> withLeaseTime(virtual, () -> clock.advance(Duration.ofSeconds(10))));
+        }
+    }
+
+    private static void withLeaseTime(LockManager locks, Runnable transfer) throws InterruptedException {
+        // snippet: fixed
+        locks.lock("accounts/7")
+                .withTtl(Duration.ofSeconds(10)) // the lease time
+                .withoutRenewal()
+                .run(Duration.ofSeconds(3), lease -> transfer.run()); // the wait
+        // end
+    }
+
+    @Test
+    void aThreadGetsItsOwnLockAgain() throws InterruptedException {
+        reentrantly(() -> {
+            Lock nested = ThreadLocks.of(locks).lock("orders/42");
+            assertThat(nested.tryLock()).isTrue();
+            nested.unlock();
+            assertThat(locks.holder("orders/42")).isPresent();
+        });
+
+        assertThat(locks.holder("orders/42")).isEmpty();
+    }
+
+    private void reentrantly(Runnable work) throws InterruptedException {
+        // snippet: reentrant
+        Lock lock = ThreadLocks.of(locks).lock("orders/42");
+        if (lock.tryLock(5, TimeUnit.SECONDS)) {
+            try {
+                work.run(); // may lock "orders/42" in the same way
+            } finally {
+                lock.unlock();
+            }
+        }
+        // end
     }
 
     @Test

@@ -52,7 +52,7 @@ record ResultTable(String title, String description, List<Part> parts) {
                     "8 threads read and update two of 1,000 accounts in a transaction, on loopback. The figures are transfers per second."),
             new ResultTable(
                     Workload.MANAGERS_16.title(),
-                    "The same, but each thread has its own client, and calls again at once or after a pause of 5 ms. Fairness"
+                    "As in *One contended lock*, but each thread has its own client, and calls again at once or after a pause of 5 ms. Fairness"
                             + " divides the grants of the unluckiest manager by those of the luckiest.",
                     List.of(
                             new Part(Workload.MANAGERS_16, "at once"),

@@ -45,8 +45,9 @@ class BackendGuideTest {
         Stream<String> answers = Stream.of(Outcome.values(), Ownership.values())
                 .flatMap(Stream::of)
                 .map(Enum::name);
-        Stream<String> features =
-                Stream.of(BackendFeature.class.getPermittedSubclasses()).map(Class::getSimpleName);
+        Stream<String> features = Stream.of(BackendFeature.class.getPermittedSubclasses())
+                .filter(feature -> !feature.isAnnotationPresent(Deprecated.class))
+                .map(Class::getSimpleName);
         Stream<String> faults = Stream.of(FaultInjector.class, FaultInjector.Way.class, FaultInjector.Pool.class)
                 .flatMap(hooks -> Stream.of(hooks.getDeclaredMethods()))
                 .map(Method::getName);
