@@ -10,6 +10,7 @@ import io.polylock.DistributedLock;
 import io.polylock.Leadership;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
+import io.polylock.Leases;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
@@ -20,6 +21,7 @@ import io.polylock.memory.MemoryStore;
 import io.polylock.memory.VirtualClock;
 import io.polylock.servers.testing.TestManagers;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -134,13 +136,29 @@ class UsageTest {
         }
     }
 
-    private static void withLeaseTime(LockManager locks, Runnable transfer) throws InterruptedException {
+    private static void withLeaseTime(LockManager locks, Runnable work) throws InterruptedException {
         // snippet: fixed
-        locks.lock("accounts/7")
+        locks.lock("orders/42")
                 .withTtl(Duration.ofSeconds(10)) // the lease time
                 .withoutRenewal()
-                .run(Duration.ofSeconds(3), lease -> transfer.run()); // the wait
+                .run(Duration.ofSeconds(3), lease -> work.run()); // the wait
         // end
+    }
+
+    @Test
+    void aTransferHoldsBothAccountsForAFixedTime() throws InterruptedException {
+        Runnable transfer = () -> assertThat(List.of("accounts/3", "accounts/7"))
+                .allSatisfy(name -> assertThat(locks.holder(name)).isPresent());
+        // snippet: fixed-several
+        Leases leases = locks.acquireAll(
+                List.of("accounts/7", "accounts/3"), Duration.ofSeconds(3), lock -> lock.withTtl(Duration.ofSeconds(10))
+                        .withoutRenewal());
+        try (leases) {
+            transfer.run();
+        }
+        // end
+
+        assertThat(locks.holder("accounts/7")).isEmpty();
     }
 
     @Test
