@@ -1,51 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.integration;
 
-import io.polylock.internal.integration.HashText;
 import java.lang.System.Logger.Level;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
+import java.util.regex.Pattern;
 
 /**
- * Turns keys into the names of locks, and refuses those whose text has an identity hash. A class with its own {@code hashCode} is
- * accepted, because that hash can be the same in all processes.
+ * Turns keys into the names of locks, and refuses a key that is named by its own identity hash. Other text of that form causes a warning,
+ * because it can be the same in all processes.
  */
 final class KeyNames {
 
-    private final @Nullable ClassLoader classes = ClassUtils.getDefaultClassLoader();
+    /** The end of the output of {@link Object#toString()}, but not of a mail address. One identity hash in 2,000 is shorter. */
+    private static final Pattern HASH = Pattern.compile("[\\w;]@[0-9a-f]{6,8}(?![\\w.-])");
+
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     String of(Object key) {
         String text = Objects.requireNonNull(key, "lockKey").toString();
+        if (!text.contains("@")) {
+            return text;
+        }
         String type = key.getClass().getName();
-        Optional<String> hash = text.equals(type + "@" + Integer.toHexString(System.identityHashCode(key)))
-                ? Optional.of(text)
-                : HashText.findIn(text, this::isClassWithIdentityHash);
-        if (hash.isPresent()) {
-            throw new IllegalArgumentException("the key contains an identity hash (" + hash.get()
+        if (text.equals(type + "@" + Integer.toHexString(System.identityHashCode(key)))) {
+            throw new IllegalArgumentException("the key is named by its identity hash (" + text
                     + "), so each object would have a lock of its own: pass a property of it");
         }
-        if (text.startsWith(type + "@") && !hasWarned.getAndSet(true)) {
+        if ((text.startsWith(type + "@") || HASH.matcher(text).find()) && !hasWarned.getAndSet(true)) {
             PolylockLockRegistry.LOG.log(
                     Level.WARNING,
-                    "a key of the type " + type
-                            + " is named by its hash, which differs between processes if it includes an enum"
-                            + " or an object without a hashCode method: give that type a toString method");
+                    "the text of a key of the type " + type
+                            + " seems to contain a hash, which may differ between processes,"
+                            + " so that they do not exclude each other: give each part of the key a toString method");
         }
         return text;
-    }
-
-    private boolean isClassWithIdentityHash(String name) {
-        try {
-            return Class.forName(name, /* initialize= */ false, classes)
-                            .getMethod("hashCode")
-                            .getDeclaringClass()
-                    == Object.class;
-        } catch (ReflectiveOperationException | LinkageError otherText) {
-            return false;
-        }
     }
 }

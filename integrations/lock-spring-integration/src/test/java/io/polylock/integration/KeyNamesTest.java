@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.polylock.LockManager;
+import io.polylock.servers.LogCapture;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.logging.Level;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
@@ -39,8 +41,7 @@ class KeyNamesTest {
 
     static Stream<Order> unstable() {
         Runnable lambda = () -> {};
-        return Stream.of(new Object(), new byte[1], lambda, new Order(new Object()), "orders/" + new Object())
-                .map(Order::new);
+        return Stream.of(new Object(), new byte[1], lambda).map(Order::new);
     }
 
     @ParameterizedTest
@@ -63,13 +64,32 @@ class KeyNamesTest {
                 "first.Last@abc.example",
                 new Order(7),
                 List.of(1, 2),
-                new OnlyOrder());
+                Order.class.getName() + "@1234",
+                "tags[I@100]");
     }
 
     @ParameterizedTest
     @MethodSource("stable")
     void theTextOfAStableKeyIsTheName(Object key) throws InterruptedException {
-        assertThat(registry.executeLocked(key, () -> manager.holder(key.toString())))
-                .isPresent();
+        assertThat(warningsOfUsing(key)).isEmpty();
+    }
+
+    static Stream<Object> doubtful() {
+        return Stream.of(new OnlyOrder(), new Order("java.lang.Object@1b6d3586"), "orders/[B@6d06d69c");
+    }
+
+    @ParameterizedTest
+    @MethodSource("doubtful")
+    void aKeyThatMayContainAHashIsTheNameAndCausesOneWarning(Object key) throws InterruptedException {
+        assertThat(warningsOfUsing(key)).singleElement().asString().contains("seems to contain a hash");
+    }
+
+    private List<String> warningsOfUsing(Object key) throws InterruptedException {
+        try (LogCapture log = LogCapture.of(Level.WARNING)) {
+            registry.obtain(key);
+            assertThat(registry.executeLocked(key, () -> manager.holder(key.toString())))
+                    .isPresent();
+            return log.messages();
+        }
     }
 }

@@ -145,6 +145,8 @@ class PolylockLockRegistryIT {
         registry.executeLocked("nested", () -> {
             REDIS.ask("CLIENT", "KILL", "TYPE", "normal");
 
+            assertThat(registry.executeLocked("nested", Duration.ZERO, () -> "served"))
+                    .isEqualTo("served");
             assertThat(registry.executeLocked("nested", PATIENCE, () -> "served"))
                     .isEqualTo("served");
         });

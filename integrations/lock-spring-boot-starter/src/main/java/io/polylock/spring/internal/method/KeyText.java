@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.method;
 
-import io.polylock.internal.integration.HashText;
 import io.polylock.spring.internal.support.OneTimeWarnings;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.core.io.ResourceLoader;
@@ -24,6 +26,13 @@ import org.springframework.util.ClassUtils;
  */
 record KeyText(String key, ResourceLoader classes, OneTimeWarnings warnings) implements MethodResolver {
 
+    /** What {@link Object#toString()} returns for an array, a generated class, or the class in the group. */
+    private static final Pattern IDENTITY = Pattern.compile(
+            "(?:\\[[BCDFIJSZ]|\\[L[\\w$.]+;|\\$\\$(?:Lambda|\\w*CGLIB)[\\w$/]*|([\\w$.]+\\.[A-Z][\\w$]*))@[0-9a-f]{3}");
+
+    /** The manager refuses longer text as a name, so it needs no search. */
+    private static final int LONGEST_NAME = 2 * 255;
+
     private static final Set<String> HASH_METHODS = Set.of("hashCode", "deepHashCode", "hash", "identityHashCode");
 
     String of(@Nullable Object value) {
@@ -35,15 +44,22 @@ record KeyText(String key, ResourceLoader classes, OneTimeWarnings warnings) imp
         if (!(value instanceof byte[]) && declarerOf("toString", value) == Object.class) {
             throw identityHash("a " + value.getClass().getSimpleName() + ", which has no toString method");
         }
-        HashText.findIn(text, this::isClass).ifPresent(start -> {
-            throw identityHash(start + "...");
-        });
+        if (text.contains("@") && text.length() <= LONGEST_NAME) {
+            Matcher match = IDENTITY.matcher(text);
+            while (match.find()) {
+                if (match.group(1) == null || endsWithClassName(match.group(1))) {
+                    throw identityHash(match.group() + "...");
+                }
+            }
+        }
         return text;
     }
 
-    private boolean isClass(String name) {
-        return classes.getResource("classpath:" + name.replace('.', '/') + ".class")
-                .exists();
+    private boolean endsWithClassName(String text) {
+        return IntStream.range(0, text.lastIndexOf('.'))
+                .filter(start -> text.charAt(start) != '.')
+                .mapToObj(start -> "classpath:" + text.substring(start).replace('.', '/') + ".class")
+                .anyMatch(file -> classes.getResource(file).exists());
     }
 
     @Override
