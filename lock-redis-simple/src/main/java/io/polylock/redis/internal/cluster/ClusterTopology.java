@@ -45,9 +45,10 @@ public final class ClusterTopology implements AutoCloseable {
     private final Function<Host, NodeExecutor> executorFactory;
     private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
-    /** The nodes that did not answer, or that another node has left out, since the slots were read. */
+    /** The nodes that did not answer, or that have left the cluster, since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
+    private final Membership membership = new Membership();
     private final ReentrantLock readLock = new ReentrantLock(true);
     private final Polling watch;
     private final AtomicReference<SlotMap> slots = new AtomicReference<>(SlotMap.EMPTY);
@@ -139,21 +140,19 @@ public final class ClusterTopology implements AutoCloseable {
     /**
      * Reads the slots from a node in the background. They replace the known ones only if a replica reports its own promotion,
      * because any other node may be cut off and name a former master. Any node of the cluster updates the
-     * replicas, and makes the masters suspected that it leaves out. So the address of a removed node stops getting the password.
+     * replicas, and makes a removed master suspected. So the address of a removed node stops getting the password.
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
+        Set<Host> gone = knownSlots().goneIn(read, () -> membership.accordingTo(node(address), deadline));
         MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
             } else if (knownSlots().sharesANodeWith(read)) {
-                SlotMap before = Objects.requireNonNull(slots.getAndUpdate(known -> known.withReplicasOf(read)));
-                Set<Host> missing = before.nodes();
-                missing.removeAll(read.nodes());
-                suspected.addAll(missing);
-                closeExecutors(
-                        node -> missing.contains(node) && !before.masters().containsKey(node));
+                SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withReplicasOf(read, gone)));
+                suspected.addAll(gone);
+                closeExecutors(node -> gone.contains(node) && !after.masters().containsKey(node));
             } else {
                 throw ofAnotherCluster(address);
             }

@@ -16,6 +16,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
@@ -114,17 +116,30 @@ final class SlotMap {
         return new SlotMap(changed, replicas, ids);
     }
 
+    /** The same map with the replicas of another one too, and without those that are gone. */
+    SlotMap withReplicasOf(SlotMap other, Set<Host> gone) {
+        Set<Host> all = new LinkedHashSet<>(replicas);
+        all.removeAll(gone);
+        all.addAll(other.replicas);
+        Map<Host, String> allIds = new HashMap<>(ids);
+        allIds.putAll(other.ids);
+        return new SlotMap(mastersBySlot, all, allIds);
+    }
+
     /**
-     * The same map with the replicas of another one, which leaves out only those that are removed, failed or without data. A replica
-     * that is a master there stays, so that it can report its promotion.
+     * The addresses that another map leaves out because their nodes have moved or left the cluster.
+     *
+     * @param members gives the test whether an id belongs to the cluster, and is called only if an address is left out
      */
-    SlotMap withReplicasOf(SlotMap other) {
-        Set<Host> announced = new LinkedHashSet<>(replicas);
-        announced.retainAll(other.masters().keySet());
-        announced.addAll(other.replicas);
-        Map<Host, String> knownIds = new HashMap<>(ids);
-        knownIds.putAll(other.ids);
-        return new SlotMap(mastersBySlot, announced, knownIds);
+    Set<Host> goneIn(SlotMap other, Supplier<Predicate<String>> members) {
+        Map<Host, String> leftOut = new HashMap<>(ids);
+        leftOut.keySet().retainAll(nodes());
+        leftOut.keySet().removeAll(other.nodes());
+        if (!leftOut.isEmpty()) {
+            Predicate<String> isMember = members.get();
+            leftOut.values().removeIf(id -> isMember.test(id) && !other.ids.containsValue(id));
+        }
+        return leftOut.keySet();
     }
 
     /** Returns whether another map has a node of this one, at the same address. */

@@ -8,12 +8,15 @@ import static io.polylock.redis.internal.cluster.ScriptedCluster.LIMIT;
 import static io.polylock.redis.internal.cluster.ScriptedCluster.SLOT;
 import static io.polylock.redis.internal.cluster.ScriptedCluster.slots;
 import static io.polylock.servers.testing.TestRequests.failure;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.redissupport.internal.Slots;
 import io.polylock.spi.BackendUrl.Host;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -113,6 +116,60 @@ class ClusterTopologyTest {
         cluster.report(slots("other", B), B);
 
         assertThat(queriesAfterAWhile()).containsOnly(A);
+    }
+
+    @Test
+    void findsThePromotionOfAReplicaThatItsMasterCallsFailed() {
+        cluster.members = () -> "a b";
+
+        assertThat(masterAfterAFailedReplicaIsPromoted()).contains(B);
+    }
+
+    @Test
+    void findsThatPromotionAlsoIfTheUserMayNotListTheNodes() {
+        cluster.members = () -> {
+            throw ScriptedCluster.error("NOPERM this user has no permissions to run the 'cluster|nodes' command");
+        };
+
+        assertThat(masterAfterAFailedReplicaIsPromoted()).contains(B);
+    }
+
+    private Optional<Host> masterAfterAFailedReplicaIsPromoted() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", A), A);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofMinutes(1));
+
+        cluster.report(slots("", B), B);
+        cluster.clock.advance(Duration.ofSeconds(4));
+        return cluster.topology.knownMaster(SLOT);
+    }
+
+    @Test
+    void trustsAMasterThatANodeWithoutConnectionToItCallsFailed() {
+        cluster.members = () -> "a b c";
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", C, B), B);
+
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        assertThat(cluster.topology.trustedMaster(SLOT)).contains(A);
+    }
+
+    @Test
+    void stopsAskingTheFormerAddressOfAReplica() {
+        cluster.members = () -> "a b";
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+
+        List<Object> moved = List.of(C.name().getBytes(UTF_8), 1L, B.name().getBytes(UTF_8));
+        List<Object> master = List.of(A.name().getBytes(UTF_8), 1L, A.name().getBytes(UTF_8));
+        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, master, moved)), A, C);
+        cluster.silence(B);
+
+        assertThat(queriesAfterAWhile()).containsOnly(A, C);
     }
 
     @Test
