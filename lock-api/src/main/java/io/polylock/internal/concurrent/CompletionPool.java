@@ -50,17 +50,17 @@ public final class CompletionPool implements Executor {
     }
 
     /** The thread that removes a task from the queue runs it. */
-    private record Task(Runnable action, long sinceNanos) {
+    private static final class Task {
 
-        /** The generated method needs much memory at its first call, which may come while the heap is full. */
-        @Override
-        public boolean equals(Object other) {
-            return this == other;
-        }
+        private final Runnable action;
+        private final long sinceNanos;
 
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
+        /** Without it, the pool would search the whole queue for each task that a spare thread has removed. */
+        private volatile boolean isTaken;
+
+        Task(Runnable action, long sinceNanos) {
+            this.action = action;
+            this.sinceNanos = sinceNanos;
         }
     }
 
@@ -103,14 +103,15 @@ public final class CompletionPool implements Executor {
     }
 
     private void run(Task task) {
-        if (waiting.remove(task)) {
+        if (!task.isTaken && waiting.remove(task)) {
             finish(task);
         }
     }
 
     private void finish(Task task) {
+        task.isTaken = true;
         try {
-            task.action().run();
+            task.action.run();
         } finally {
             unfinished.decrementAndGet();
         }
@@ -135,7 +136,7 @@ public final class CompletionPool implements Executor {
             return;
         }
         planCheck();
-        if (clock.nanoTime() - oldest.sinceNanos() < INTERVAL.toNanos()) {
+        if (clock.nanoTime() - oldest.sinceNanos < INTERVAL.toNanos()) {
             return;
         }
         if (spareThreads.get() < job.mostSpareThreads) {
