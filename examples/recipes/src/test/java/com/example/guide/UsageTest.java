@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -150,9 +151,10 @@ class UsageTest {
         Runnable transfer = () -> assertThat(List.of("accounts/3", "accounts/7"))
                 .allSatisfy(name -> assertThat(locks.holder(name)).isPresent());
         // snippet: fixed-several
-        Leases leases = locks.acquireAll(
-                List.of("accounts/7", "accounts/3"), Duration.ofSeconds(3), lock -> lock.withTtl(Duration.ofSeconds(10))
-                        .withoutRenewal());
+        List<String> accounts = List.of("accounts/7", "accounts/3");
+        UnaryOperator<DistributedLock> leaseTime =
+                lock -> lock.withTtl(Duration.ofSeconds(10)).withoutRenewal();
+        Leases leases = locks.acquireAll(accounts, Duration.ofSeconds(3), leaseTime);
         try (leases) {
             transfer.run();
         }
