@@ -11,13 +11,17 @@ import io.polylock.spi.QuorumMember;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** The operations for operators: the status of the nodes, and the initialisation of a new quorum. Thread-safe. */
 record QuorumAdministration(Quorum quorum) {
+
+    private record Reading(Memory memory, long sentMicros, long roundTripMicros) {}
 
     List<NodeStatus> status(Duration answerWithin) {
         List<CompletableFuture<NodeStatus>> pending = sendToAll(answerWithin, this::read);
@@ -33,17 +37,24 @@ record QuorumAdministration(Quorum quorum) {
         return status;
     }
 
-    /** Reads twice, because the first request may have to connect, and its duration would falsify the offset of the clock. */
+    /** Uses the fastest of three answers, because a connection or a check of the node's settings would falsify the offset of the clock. */
     private NodeStatus read(QuorumNode node, Duration within) {
-        Duration half = within.dividedBy(2);
-        Object unused = node.feature(QuorumMember.class).memory(half);
-        long sent = quorum.clock().epochMicros();
-        Memory memory = node.feature(QuorumMember.class).memory(half);
-        long localMicros = sent + (quorum.clock().epochMicros() - sent) / 2;
+        Reading fastest = Stream.generate(() -> readOnce(node, within.dividedBy(2)))
+                .limit(3)
+                .min(Comparator.comparingLong(Reading::roundTripMicros))
+                .orElseThrow();
+        Memory memory = fastest.memory();
+        long localMicros = fastest.sentMicros() + fastest.roundTripMicros() / 2;
         Optional<Duration> offset = Optional.of(Duration.of(memory.clockMicros() - localMicros, ChronoUnit.MICROS));
         Optional<Duration> left = quorum.rules().quarantineLeft(memory.age());
         Optional<String> why = left.map(time -> "it is new or has lost its data, so it may have forgotten locks");
         return new NodeStatus(node.name(), left.isPresent() ? State.QUARANTINED : State.UP, left, offset, why);
+    }
+
+    private Reading readOnce(QuorumNode node, Duration within) {
+        long sent = quorum.clock().epochMicros();
+        Memory memory = node.feature(QuorumMember.class).memory(within);
+        return new Reading(memory, sent, quorum.clock().epochMicros() - sent);
     }
 
     void initialise(Duration answerWithin) {

@@ -3,11 +3,15 @@ package io.polylock.redlock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.polylock.memory.MemoryStore.Network;
+import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -49,6 +53,24 @@ class OperatorEventsTest {
         quorum.clock.advance(Duration.ZERO);
 
         assertThat(quorum.events).anyMatch(event -> event.startsWith("refuses [node 2, its clock is more than 1 s"));
+    }
+
+    /** A node connects during its first request, and may check its settings during the second. */
+    @Test
+    void twoSlowAnswersDoNotFalsifyTheOffsetOfAClock() throws Exception {
+        Duration within = Duration.ofSeconds(14);
+        AtomicInteger reads = new AtomicInteger();
+        LockBackend node = InterceptedBackend.blocking(quorum.store(0), (operation, answerWithin) -> {
+            if (answerWithin.equals(within.dividedBy(2)) && reads.incrementAndGet() <= 2) {
+                assertDoesNotThrow(() -> quorum.clock.newPause().await(Duration.ofMillis(400)));
+            }
+        });
+        try (RedlockBackend client = RedlockBackend.of(List.of(node), RedlockOptions.DEFAULTS, quorum.clock)) {
+            List<NodeStatus> status = quorum.clock.join(quorum.clock.fork(() -> client.nodes(within)), within);
+
+            assertThat(reads).hasValueGreaterThan(1);
+            assertThat(status.get(0).clockOffset()).contains(Duration.ZERO);
+        }
     }
 
     @Test
