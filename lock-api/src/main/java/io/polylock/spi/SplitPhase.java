@@ -14,6 +14,7 @@ import java.util.Optional;
  * @hidden
  */
 @Deprecated
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public non-sealed interface SplitPhase extends BackendFeature {
 
     /**

@@ -234,8 +234,8 @@ public abstract class ReleaseRules extends RuleGroup {
             assertHeld(other.release(successor));
         };
 
+        new ExpiryRace(this, backend, other).run(release, check); // first, because it may make the kit repeat the rule
         new DuplicateRace(this, backend, other).run(release, check);
-        new ExpiryRace(this, backend, other).run(release, check);
     }
 
     @Test

@@ -292,9 +292,9 @@ public abstract class RenewRules extends RuleGroup {
             assertHeld(other.release(successor));
         };
 
+        new ExpiryRace(this, backend, other).run(late -> renewAndRelease(backend, late), check);
         // The copies only renew, so that a wrong release does not fail this rule.
         new DuplicateRace(this, backend, other).run(late -> renewWhileHeld(backend, late), check);
-        new ExpiryRace(this, backend, other).run(late -> renewAndRelease(backend, late), check);
     }
 
     private static Optional<Ownership> renewForLonger(LockBackend backend, LockRequest late) {
