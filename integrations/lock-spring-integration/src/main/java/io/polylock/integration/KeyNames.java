@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
  */
 final class KeyNames {
 
-    /** The end of the output of {@link Object#toString()}, but not of a mail address. One identity hash in 2,000 is shorter. */
-    private static final Pattern HASH = Pattern.compile("[\\w;]@[0-9a-f]{6,8}(?![\\w.-])");
+    /** The end of the output of {@link Object#toString()} for a class or an array. One identity hash in 2,000 is shorter. */
+    private static final Pattern HASH = Pattern.compile("(\\.[A-Z][\\w$/]*;?|\\[[A-Z])@[0-9a-f]{6,8}(?![0-9a-z])");
 
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 

@@ -65,7 +65,8 @@ class KeyNamesTest {
                 new Order(7),
                 List.of(1, 2),
                 Order.class.getName() + "@1234",
-                "tags[I@100]");
+                "tags[I@100]",
+                "report@20240101");
     }
 
     @ParameterizedTest
@@ -75,7 +76,11 @@ class KeyNamesTest {
     }
 
     static Stream<Object> doubtful() {
-        return Stream.of(new OnlyOrder(), new Order("java.lang.Object@1b6d3586"), "orders/[B@6d06d69c");
+        return Stream.of(
+                new OnlyOrder(),
+                new Order("java.lang.Object@1b6d3586"),
+                "orders/[B@6d06d69c",
+                "shop.Order@1b6d3586-42");
     }
 
     @ParameterizedTest

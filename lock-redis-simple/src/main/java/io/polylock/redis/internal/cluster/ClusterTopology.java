@@ -144,7 +144,9 @@ public final class ClusterTopology implements AutoCloseable {
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
-        Set<Host> gone = knownSlots().goneIn(read, () -> membership.accordingTo(node(address), deadline));
+        Set<Host> gone = knownSlots().isPromotedIn(read, address)
+                ? Set.of() // a further query must not delay the change of the master
+                : knownSlots().goneIn(read, () -> membership.accordingTo(node(address), deadline));
         MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             if (knownSlots().isPromotedIn(read, address)) {

@@ -9,6 +9,7 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import redis.clients.jedis.CommandArguments;
@@ -19,12 +20,13 @@ final class Membership {
 
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** Returns the test whether an id belongs to the cluster. If the node does not say, every id does. */
+    /** Returns the test whether the cluster knows an id with an address. If the node does not say, every id passes. */
     Predicate<String> accordingTo(NodeExecutor node, Deadline deadline) {
         try {
             if (node.query(new CommandArguments(Command.CLUSTER).addObjects("NODES"), deadline)
                     instanceof byte[] nodes) {
-                return new String(nodes, UTF_8)::contains;
+                List<String> lines = new String(nodes, UTF_8).lines().toList();
+                return id -> lines.stream().anyMatch(line -> line.startsWith(id) && !line.contains("noaddr"));
             }
         } catch (LockBackendException e) {
             if (e.outcome() == Outcome.REFUSED && !hasWarned.getAndSet(true)) {

@@ -120,7 +120,7 @@ class ClusterTopologyTest {
 
     @Test
     void findsThePromotionOfAReplicaThatItsMasterCallsFailed() {
-        cluster.members = () -> "a b";
+        cluster.members = () -> "a\nb";
 
         assertThat(masterAfterAFailedReplicaIsPromoted()).contains(B);
     }
@@ -148,7 +148,7 @@ class ClusterTopologyTest {
 
     @Test
     void trustsAMasterThatANodeWithoutConnectionToItCallsFailed() {
-        cluster.members = () -> "a b c";
+        cluster.members = () -> "a\nb\nc";
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
         cluster.report(slots("", C, B), B);
@@ -159,8 +159,20 @@ class ClusterTopologyTest {
     }
 
     @Test
+    void stopsAskingAReplicaWhoseAddressTheClusterHasDropped() {
+        cluster.members = () -> "a a:1@2 myself,master\nb :0@0 slave,fail,noaddr a";
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(slots("", A), A);
+        cluster.silence(B);
+
+        assertThat(queriesAfterAWhile()).containsOnly(A);
+    }
+
+    @Test
     void stopsAskingTheFormerAddressOfAReplica() {
-        cluster.members = () -> "a b";
+        cluster.members = () -> "a\nb";
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
 
