@@ -3,6 +3,7 @@ package io.polylock.tck;
 
 import static io.polylock.tck.EngineMutants.betweenEngineAndBackend;
 import static io.polylock.tck.Mutant.ofEngine;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.polylock.LockEvent;
 import io.polylock.LockListener;
@@ -393,9 +394,10 @@ final class LifeCycleMutants {
         }
     }
 
-    /** A task of the pool runs its action only once, so the mutant takes that from the record inside the task. */
+    /** A task of the pool runs its action only once, so the mutant takes that from the entry of the queue inside the task. */
     private static Runnable actionOf(Runnable task) {
-        return (Runnable) fieldOf(fieldOf(fieldOf(task, Runnable.class), Record.class), Runnable.class);
+        Class<?> entry = assertDoesNotThrow(() -> Class.forName("io.polylock.internal.concurrent.CompletionPool$Task"));
+        return (Runnable) fieldOf(fieldOf(fieldOf(task, Runnable.class), entry), Runnable.class);
     }
 
     private static Object fieldOf(Object owner, Class<?> type) {
