@@ -18,6 +18,9 @@ final class Deployment {
 
     private static final int GRANTS = 240;
 
+    /** The pauses are random. An instance that polls gets 80 grants with a standard deviation of 8, and a starved one about 10. */
+    private static final int FEWEST_GRANTS = 40;
+
     /** Runs the work under its lock, or skips it. */
     interface Instance {
         void change(long id, Runnable work) throws Exception;
@@ -49,7 +52,7 @@ final class Deployment {
         String result = way + ": " + ofOld + " grants for the old instance, " + ofNext + " for the new one";
         System.out.println(result);
         assertThat(deployment.counter).as(result).hasValue(deployment.grants.get());
-        assertThat(Math.min(ofOld.get(), ofNext.get())).as(result).isGreaterThanOrEqualTo(deployment.grants.get() / 4);
+        assertThat(Math.min(ofOld.get(), ofNext.get())).as(result).isGreaterThanOrEqualTo(FEWEST_GRANTS);
     }
 
     /** Holds the lock for 10 ms, and pauses for up to 100 ms. */
