@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The rules and tests that docs/development/faults.md names must exist. */
+/** The rules that docs/development/faults.md names must exist, and its counts must be right. */
 class FaultsTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
@@ -85,21 +85,6 @@ class FaultsTest {
         Set<String> rules = KitTests.all().map(KitTests::rule).collect(Collectors.toSet());
 
         assertThat(all(RULE, page()).map(MatchResult::group)).isNotEmpty().isSubsetOf(rules);
-    }
-
-    @Test
-    void everyTestClassIsThere() throws IOException {
-        try (Stream<Path> files = Files.walk(ROOT)) {
-            Set<String> tests = files.filter(file -> file.toString().contains("/src/test/java/"))
-                    .map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith("Test.java") || name.endsWith("IT.java"))
-                    .map(name -> name.substring(0, name.length() - ".java".length()))
-                    .collect(Collectors.toSet());
-
-            assertThat(all(CLASS, page()).map(match -> match.group(1)))
-                    .isNotEmpty()
-                    .isSubsetOf(tests);
-        }
     }
 
     @Test

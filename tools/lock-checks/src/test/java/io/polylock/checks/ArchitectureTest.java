@@ -353,7 +353,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void everyBackendOfTheSourceTreeIsSeenHere() throws IOException {
+    void everyBackendOfTheSourceTreeIsSeenHere() {
         List<String> seen = ServiceLoader.load(LockBackendFactory.class).stream()
                 .map(provider -> provider.type().getName())
                 .toList();
@@ -395,7 +395,7 @@ class ArchitectureTest {
                 .toArray(String[]::new);
     }
 
-    private static Path moduleOf(Class<?> type) throws IOException {
+    private static Path moduleOf(Class<?> type) {
         String source = "src/main/java/" + type.getName().replace('.', '/') + ".java";
         Path file = sources(source).findFirst().orElseThrow(() -> new AssertionError("no module has " + source));
         Path module = file.resolve("../".repeat(Path.of(source).getNameCount())).normalize();
@@ -403,14 +403,10 @@ class ArchitectureTest {
     }
 
     /** The files of the source tree, examples aside, whose path ends so. */
-    private static Stream<Path> sources(String end) throws IOException {
+    private static Stream<Path> sources(String end) {
         Path root = Path.of(System.getProperty("polylock.root"));
-        try (Stream<Path> files = Files.walk(root)) {
-            return files
-                    .filter(file -> file.endsWith(end) && !root.relativize(file).startsWith("examples"))
-                    .toList()
-                    .stream();
-        }
+        return SourceTree.files()
+                .filter(file -> file.endsWith(end) && !root.relativize(file).startsWith("examples"));
     }
 
     private static Stream<String> lines(Path file) {

@@ -21,7 +21,6 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,15 +148,23 @@ class SourceRulesTest {
         assertThat(existing).containsAll(named);
     }
 
+    @Test
+    void thePageOfFaultsNamesTestsThatExist() {
+        Set<String> tests = SourceTree.files()
+                .filter(file -> file.toString().matches(".*/src/test/java/.*(Test|IT)\\.java"))
+                .map(SourceRulesTest::className)
+                .collect(Collectors.toSet());
+        Matcher named = Pattern.compile("`([A-Za-z]+)`").matcher(read(ROOT.resolve("docs/development/faults.md")));
+
+        assertThat(named.results().map(match -> match.group(1))).isNotEmpty().isSubsetOf(tests);
+    }
+
     private static List<Path> mainSources() {
-        try (Stream<Path> files = Files.walk(ROOT)) {
-            return files.filter(file -> file.toString().endsWith(".java"))
-                    .filter(file -> ROOT.relativize(file).toString().contains("src/main/java"))
-                    .filter(file -> !ROOT.relativize(file).startsWith("examples"))
-                    .toList();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return SourceTree.files()
+                .filter(file -> file.toString().endsWith(".java"))
+                .filter(file -> ROOT.relativize(file).toString().contains("src/main/java"))
+                .filter(file -> !ROOT.relativize(file).startsWith("examples"))
+                .toList();
     }
 
     private static String className(Path file) {
