@@ -20,7 +20,8 @@ public final class Application {
 
     private Application() {}
 
-    static ConfigurableApplicationContext start(Class<?> configuration, String... properties) {
+    /** Starts one application at a time, because each start resets the only Logback context of the JVM. */
+    static synchronized ConfigurableApplicationContext start(Class<?> configuration, String... properties) {
         return new SpringApplicationBuilder(configuration)
                 .web(WebApplicationType.NONE)
                 .properties("spring.main.banner-mode=off", "spring.main.log-startup-info=false", PATIENT_REQUESTS)
