@@ -5,17 +5,27 @@ import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
 import java.sql.Connection;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
-/** The proxy by which Connector/J replaces a broken connection if the URL has several hosts. */
+/**
+ * The proxy by which Connector/J replaces a broken connection if the URL has several hosts.
+ *
+ * <p>{@code jdbc:mysql:replication} puts a second proxy around it. The connection locks the outer proxy first, and its statements lock
+ * it last. So a pool that closes the connection on another thread can deadlock with a statement.
+ */
 public final class FailoverProxy {
 
+    private static final String CONNECTION = "com.mysql.cj.jdbc.JdbcConnection";
+    private static final String PROXY_OF_WRAPPER = "com.mysql.cj.jdbc.ha.MultiHostMySQLConnection#thisAsProxy";
     private static final String PROXY_CLASS = "com.mysql.cj.jdbc.ha.MultiHostConnectionProxy";
+    private static final String REPLICATION_CLASS = "com.mysql.cj.jdbc.ha.ReplicationConnectionProxy";
 
-    private static final List<DriverValue> PROXY = List.of(DriverValue.of(
-            "com.mysql.cj.jdbc.JdbcConnection",
-            "getMultiHostParentProxy",
-            "com.mysql.cj.jdbc.ha.MultiHostMySQLConnection#thisAsProxy"));
+    private static final List<DriverValue> INNER =
+            List.of(DriverValue.of(CONNECTION, "getMultiHostParentProxy", PROXY_OF_WRAPPER));
+    private static final List<DriverValue> OUTER =
+            List.of(DriverValue.of(CONNECTION, "getMultiHostSafeProxy", PROXY_OF_WRAPPER));
 
     private FailoverProxy() {}
 
@@ -26,22 +36,60 @@ public final class FailoverProxy {
      * @param connection the result of {@link LentConnection#toPresentServer}
      */
     public static void markAsClosed(Connection connection) {
-        DriverValue.read(PROXY, connection, Object.class).ifPresent(FailoverProxy::setFlags);
+        DriverValue.read(INNER, connection, Object.class).ifPresent(proxy -> {
+            try {
+                field(proxy, PROXY_CLASS, "closedExplicitly").setBoolean(proxy, true);
+                field(proxy, PROXY_CLASS, "isClosed").setBoolean(proxy, true);
+            } catch (ReflectiveOperationException | RuntimeException e) {
+                warn("reconnect", e);
+            }
+        });
     }
 
-    private static void setFlags(Object proxy) {
-        try {
-            Class<?> type = Class.forName(PROXY_CLASS, false, proxy.getClass().getClassLoader());
-            for (String name : List.of("closedExplicitly", "isClosed")) {
-                Field flag = type.getDeclaredField(name);
-                flag.setAccessible(true);
-                flag.setBoolean(proxy, true);
+    /**
+     * Makes the replication proxy pass all calls to the connection. It then takes no second lock, and opens no new connection.
+     *
+     * @param connection the result of {@link LentConnection#toPresentServer}
+     * @return the inner proxies, which the caller must abort after the connection; empty without a replication proxy
+     */
+    public static List<Connection> detachFromReplication(Connection connection) {
+        List<Connection> detached = new ArrayList<>();
+        replicationProxy(connection).ifPresent(proxy -> {
+            try {
+                field(proxy, PROXY_CLASS, "thisAsConnection").set(proxy, connection);
+                field(proxy, PROXY_CLASS, "currentConnection").set(proxy, connection);
+                for (String name : List.of("sourceConnection", "replicasConnection")) {
+                    Field inner = field(proxy, REPLICATION_CLASS, name);
+                    Optional.ofNullable((Connection) inner.get(proxy)).ifPresent(detached::add);
+                    inner.set(proxy, null);
+                }
+            } catch (ReflectiveOperationException | RuntimeException e) {
+                warn("block", e);
             }
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            SafeLog.logFailure(
-                    Level.WARNING,
-                    "this version of Connector/J may reconnect a holder that the fence has aborted; use one that Polylock supports",
-                    e);
-        }
+        });
+        return detached;
+    }
+
+    /** Returns a connection whose statements do not pass through the inner proxy. Without a replication proxy, that is the lent one. */
+    public static Connection withoutReplication(Connection lent) {
+        return replicationProxy(lent).isPresent() ? LentConnection.toPresentServer(lent) : lent;
+    }
+
+    private static Optional<Object> replicationProxy(Connection connection) {
+        return DriverValue.read(OUTER, connection, Object.class)
+                .filter(proxy -> proxy.getClass().getName().equals(REPLICATION_CLASS));
+    }
+
+    private static Field field(Object proxy, String type, String name) throws ReflectiveOperationException {
+        Field field = Class.forName(type, false, proxy.getClass().getClassLoader()).getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
+    }
+
+    private static void warn(String risk, Exception cause) {
+        SafeLog.logFailure(
+                Level.WARNING,
+                "this version of Connector/J may " + risk + " a holder that the fence has aborted; use one that Polylock supports",
+                cause);
     }
 }

@@ -6,6 +6,7 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.ExpiringFlag;
 import io.polylock.internal.support.SafeLog;
+import io.polylock.jdbc.internal.driver.FailoverProxy;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
@@ -193,7 +194,8 @@ public final class FenceMaintenance {
         }
     }
 
+    /** The application may close its pool at any time, because it does not know of these statements. */
     private static FenceConnection timed(Connection connection) {
-        return new FenceConnection(connection, Deadline.in(TIME_LIMIT));
+        return new FenceConnection(FailoverProxy.withoutReplication(connection), Deadline.in(TIME_LIMIT));
     }
 }

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.jdbc;
+
+import static io.polylock.jdbc.FenceFixture.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+import io.polylock.Lease;
+import io.polylock.jdbc.internal.driver.DriverValue;
+import io.polylock.servers.MySqlServer;
+import io.polylock.servers.testing.Eventually;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.HashSet;
+import java.util.Set;
+import io.polylock.jdbc.internal.driver.PlainSql;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.ReentrantLock;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** With {@code jdbc:mysql:replication}, a connection and its statements take the locks of Connector/J in opposite order. */
+@Tag("mysql")
+class FenceOnReplicationUrlIT {
+
+    private static final List<DriverValue> OUTER_LOCK =
+            List.of(DriverValue.of("com.mysql.cj.jdbc.JdbcConnection", "getConnectionLock"));
+
+    @AutoClose
+    private static final MySqlServer SERVER = MySqlServer.start();
+
+    @AutoClose
+    private final FenceFixture db = new FenceFixture(SERVER.url());
+
+    /** HikariCP closes a broken connection on a thread of its own. */
+    @Test
+    void aPoolCanCloseAnAbortedConnectionWhileTheHolderClosesItsStatement() throws Exception {
+        Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
+        ReentrantLock outer =
+                DriverValue.read(OUTER_LOCK, connection, ReentrantLock.class).orElseThrow();
+        Statement statement = connection.createStatement();
+        Claim.Watch watch = abortedClaim(connection);
+
+        Future<Boolean> pool = db.inBackground(() -> {
+            outer.lock(); // The pool's call has got this far.
+            try {
+                var unused = db.inBackground(() -> { statement.close(); return true; });
+                Eventually.until(PATIENCE, outer::hasQueuedThreads);
+                assertThatException().isThrownBy(() -> connection.setNetworkTimeout(Runnable::run, 15_000));
+                connection.close();
+                return true;
+            } finally {
+                outer.unlock();
+            }
+        });
+
+        assertThat(pool).succeedsWithin(PATIENCE);
+        watch.close();
+    }
+
+    @Test
+    void setReadOnlyDoesNotReconnectAnAbortedHolder() throws Exception {
+        Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
+        Claim.Watch watch = abortedClaim(connection);
+
+        try (watch) {
+            assertThatException().isThrownBy(() -> {
+                connection.setReadOnly(false);
+                PlainSql.execute(connection, "UPDATE counter SET n = 100");
+                connection.commit();
+            });
+        }
+
+        assertThat(db.number("SELECT n FROM counter")).isOne();
+    }
+
+    @Test
+    void anAbortedConnectionLeavesNoSessionOnAnotherHost() throws Exception {
+        Connection connection = connect("(type=source,host=$A),(type=source,host=$B),(type=replica,host=$A)");
+        connection.setAutoCommit(false);
+        Set<Long> sessions = new HashSet<>();
+        for (int i = 0; i < 100 && sessions.size() < 2; i++) {
+            sessions.add(sessionOf(connection));
+            connection.commit(); // The driver then picks a source at random.
+        }
+        connection.setReadOnly(true);
+        sessions.add(sessionOf(connection));
+        connection.setReadOnly(false);
+        assertThat(sessions).hasSize(3);
+
+        abortedClaim(connection).close();
+
+        for (long session : sessions) {
+            String query = "SELECT count(*) FROM information_schema.PROCESSLIST WHERE ID = " + session;
+            Eventually.until(PATIENCE, () -> db.number(query) == 0);
+        }
+    }
+
+    /** A pool aborts its connections at the shutdown, when the fence may be cancelling a statement or deleting rows. */
+    @Test
+    void aPoolCanAbortAConnectionOnWhichTheFenceRunsStatements() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
+            CountDownLatch running = new CountDownLatch(3);
+            Fence fence = new Fence(task -> task.run(connection));
+            var unused = db.inBackground(() -> {
+                while (!connection.isClosed()) {
+                    fence.createTable();
+                    running.countDown();
+                }
+                return true;
+            });
+
+            assertThat(db.inBackground(() -> {
+                        running.await();
+                        connection.abort(Runnable::run);
+                        return true;
+                    }))
+                    .succeedsWithin(PATIENCE);
+        }
+    }
+
+    private Claim.Watch abortedClaim(Connection connection) throws SQLException, InterruptedException {
+        Lease lease = db.lease("a");
+        connection.setAutoCommit(false);
+        Claim.Watch watch =
+                db.fence.claimFirst(connection, PATIENCE, List.of(lease)).abortOnLoss();
+        assertThat(db.locks.revoke("a")).isPresent();
+        assertThatException().isThrownBy(() -> db.locks.lock("a").extend(lease));
+        FencedTransactions.of(db.jdbi).run(db.locks.lock("a"), PATIENCE, FenceFixture::increment);
+        return watch;
+    }
+
+    private static long sessionOf(Connection connection) throws SQLException {
+        return PlainSql.query(connection, "SELECT CONNECTION_ID()", row -> row.getLong(1)).get(0);
+    }
+
+    private static Connection connect(String hosts) throws SQLException {
+        return DriverManager.getConnection("jdbc:mysql:replication://"
+                + hosts.replace("$A", "127.0.0.1,port=" + SERVER.port()).replace("$B", "localhost,port=" + SERVER.port())
+                + "/polylock?user=polylock&sslMode=DISABLED");
+    }
+}
