@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.polylock.Lease;
 import io.polylock.jdbc.internal.driver.DriverValue;
+import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.servers.MySqlServer;
 import io.polylock.servers.testing.Eventually;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import io.polylock.jdbc.internal.driver.PlainSql;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
@@ -49,7 +49,10 @@ class FenceOnReplicationUrlIT {
         Future<Boolean> pool = db.inBackground(() -> {
             outer.lock(); // The pool's call has got this far.
             try {
-                var unused = db.inBackground(() -> { statement.close(); return true; });
+                var unused = db.inBackground(() -> {
+                    statement.close();
+                    return true;
+                });
                 Eventually.until(PATIENCE, outer::hasQueuedThreads);
                 assertThatException().isThrownBy(() -> connection.setNetworkTimeout(Runnable::run, 15_000));
                 connection.close();
@@ -137,12 +140,14 @@ class FenceOnReplicationUrlIT {
     }
 
     private static long sessionOf(Connection connection) throws SQLException {
-        return PlainSql.query(connection, "SELECT CONNECTION_ID()", row -> row.getLong(1)).get(0);
+        return PlainSql.query(connection, "SELECT CONNECTION_ID()", row -> row.getLong(1))
+                .get(0);
     }
 
     private static Connection connect(String hosts) throws SQLException {
         return DriverManager.getConnection("jdbc:mysql:replication://"
-                + hosts.replace("$A", "127.0.0.1,port=" + SERVER.port()).replace("$B", "localhost,port=" + SERVER.port())
+                + hosts.replace("$A", "127.0.0.1,port=" + SERVER.port())
+                        .replace("$B", "localhost,port=" + SERVER.port())
                 + "/polylock?user=polylock&sslMode=DISABLED");
     }
 }

@@ -81,7 +81,8 @@ public final class FailoverProxy {
     }
 
     private static Field field(Object proxy, String type, String name) throws ReflectiveOperationException {
-        Field field = Class.forName(type, false, proxy.getClass().getClassLoader()).getDeclaredField(name);
+        Field field =
+                Class.forName(type, false, proxy.getClass().getClassLoader()).getDeclaredField(name);
         field.setAccessible(true);
         return field;
     }
@@ -89,7 +90,8 @@ public final class FailoverProxy {
     private static void warn(String risk, Exception cause) {
         SafeLog.logFailure(
                 Level.WARNING,
-                "this version of Connector/J may " + risk + " a holder that the fence has aborted; use one that Polylock supports",
+                "this version of Connector/J may " + risk
+                        + " a holder that the fence has aborted; use one that Polylock supports",
                 cause);
     }
 }
