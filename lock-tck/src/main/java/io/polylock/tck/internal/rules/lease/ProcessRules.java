@@ -319,7 +319,8 @@ public abstract class ProcessRules extends RuleGroup {
         assertTrue(
                 time().observe(start, ttl, () -> tryAcquire(worker.process(), name))
                         .isEmpty(),
-                worker + " got a lock that another owner holds: the expiry must use the clock of the store");
+                worker + " got a lock that another owner holds: the expiry must use the clock of the store;"
+                        + " if the store works on only one host, override isSingleHost() or pass --single-host");
     }
 
     private void assertHolds(ShiftedWorker worker, LeaseReport lease, LockBackend backend) {
