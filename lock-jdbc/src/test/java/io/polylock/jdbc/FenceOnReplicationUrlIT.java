@@ -4,6 +4,7 @@ package io.polylock.jdbc;
 import static io.polylock.jdbc.FenceFixture.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.polylock.Lease;
 import io.polylock.jdbc.internal.driver.DriverValue;
@@ -83,6 +84,14 @@ class FenceOnReplicationUrlIT {
     }
 
     @Test
+    void aPoolCanAbortAnAbortedConnectionAgain() throws Exception {
+        Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
+        abortedClaim(connection).close();
+
+        assertThatNoException().isThrownBy(() -> connection.abort(Runnable::run));
+    }
+
+    @Test
     void anAbortedConnectionLeavesNoSessionOnAnotherHost() throws Exception {
         Connection connection = connect("(type=source,host=$A),(type=source,host=$B),(type=replica,host=$A)");
         connection.setAutoCommit(false);
@@ -107,17 +116,18 @@ class FenceOnReplicationUrlIT {
     /** A pool aborts its connections at the shutdown, when the fence may be cancelling a statement or deleting rows. */
     @Test
     void aPoolCanAbortAConnectionOnWhichTheFenceRunsStatements() throws Exception {
+        Connection transaction = db.begin().getConnection();
+        List<Lease> leases = List.of(db.lease("a"));
         for (int i = 0; i < 50; i++) {
             Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
             CountDownLatch running = new CountDownLatch(3);
-            Fence fence = new Fence(task -> task.run(connection));
-            var unused = db.inBackground(() -> {
+            Fence fence = new Fence(cleanup -> {
                 while (!connection.isClosed()) {
-                    fence.createTable();
+                    cleanup.run(connection);
                     running.countDown();
                 }
-                return true;
             });
+            fence.claim(transaction, PATIENCE, leases);
 
             assertThat(db.inBackground(() -> {
                         running.await();

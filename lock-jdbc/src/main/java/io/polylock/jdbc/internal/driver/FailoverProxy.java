@@ -4,6 +4,8 @@ package io.polylock.jdbc.internal.driver;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +43,7 @@ public final class FailoverProxy {
                 field(proxy, PROXY_CLASS, "closedExplicitly").setBoolean(proxy, true);
                 field(proxy, PROXY_CLASS, "isClosed").setBoolean(proxy, true);
             } catch (ReflectiveOperationException | RuntimeException e) {
-                warn("reconnect", e);
+                warn(e);
             }
         });
     }
@@ -61,10 +63,10 @@ public final class FailoverProxy {
                 for (String name : List.of("sourceConnection", "replicasConnection")) {
                     Field inner = field(proxy, REPLICATION_CLASS, name);
                     Optional.ofNullable((Connection) inner.get(proxy)).ifPresent(detached::add);
-                    inner.set(proxy, null);
+                    inner.set(proxy, standIn(inner.getType(), connection));
                 }
             } catch (ReflectiveOperationException | RuntimeException e) {
-                warn("block", e);
+                warn(e);
             }
         });
         return detached;
@@ -80,6 +82,17 @@ public final class FailoverProxy {
                 .filter(proxy -> proxy.getClass().getName().equals(REPLICATION_CLASS));
     }
 
+    /** Passes calls to the connection, but never reports that it is closed, because a running {@code setReadOnly} would then reconnect. */
+    private static Object standIn(Class<?> type, Connection connection) {
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+            try {
+                return method.getName().equals("isClosed") ? Boolean.FALSE : method.invoke(connection, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+            }
+        });
+    }
+
     private static Field field(Object proxy, String type, String name) throws ReflectiveOperationException {
         Field field =
                 Class.forName(type, false, proxy.getClass().getClassLoader()).getDeclaredField(name);
@@ -87,11 +100,10 @@ public final class FailoverProxy {
         return field;
     }
 
-    private static void warn(String risk, Exception cause) {
+    private static void warn(Exception cause) {
         SafeLog.logFailure(
                 Level.WARNING,
-                "this version of Connector/J may " + risk
-                        + " a holder that the fence has aborted; use one that Polylock supports",
+                "this version of Connector/J may reconnect or block a holder that the fence has aborted; use one that Polylock supports",
                 cause);
     }
 }

@@ -100,13 +100,13 @@ public final class FenceMaintenance {
         if (hasCheckedSettings.getAndSet(true)) {
             return;
         }
-        if (table.overridesReadOnly(timed(connection))) {
+        if (table.overridesReadOnly(inBackground(connection))) {
             SafeLog.log(
                     Level.WARNING,
                     "the user of the database can write despite read_only, but @Locked claims nothing in " + name
                             + " on a read-only server; turn read_only off on a primary, or use a user without administrative privileges");
-        } else if (!table.isReadOnly(timed(connection))) {
-            table.missingTimeout(timed(connection))
+        } else if (!table.isReadOnly(inBackground(connection))) {
+            table.missingTimeout(inBackground(connection))
                     .ifPresent(
                             setting -> SafeLog.log(
                                     Level.WARNING,
@@ -123,7 +123,7 @@ public final class FenceMaintenance {
                 () -> BestEffort.run(
                         "the statement of an aborted holder was not cancelled",
                         () -> connections.use(connection ->
-                                FenceTable.of(connection, name).cancelStatement(timed(connection), holder))));
+                                FenceTable.of(connection, name).cancelStatement(inBackground(connection), holder))));
     }
 
     /** Starts a cleanup in the background after the first claim, because a process may be short-lived, and then once in each period. */
@@ -158,9 +158,9 @@ public final class FenceMaintenance {
         FenceTable table = FenceTable.of(connection, name);
         List<String> idle = List.of();
         try {
-            idle = table.idleAfter(timed(connection), after);
+            idle = table.idleAfter(inBackground(connection), after);
             if (!idle.isEmpty()) {
-                table.deleteIdle(timed(connection), idle);
+                table.deleteIdle(inBackground(connection), idle);
             }
         } catch (SQLException e) {
             // With REPEATABLE READ as the default of the pool, a concurrent claim makes one batch fail.
@@ -195,7 +195,11 @@ public final class FenceMaintenance {
     }
 
     /** The application may close its pool at any time, because it does not know of these statements. */
+    private static FenceConnection inBackground(Connection connection) {
+        return timed(FailoverProxy.withoutReplication(connection));
+    }
+
     private static FenceConnection timed(Connection connection) {
-        return new FenceConnection(FailoverProxy.withoutReplication(connection), Deadline.in(TIME_LIMIT));
+        return new FenceConnection(connection, Deadline.in(TIME_LIMIT));
     }
 }
