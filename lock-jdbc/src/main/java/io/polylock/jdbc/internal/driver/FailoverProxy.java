@@ -86,7 +86,7 @@ public final class FailoverProxy {
     private static Object standIn(Class<?> type, Connection connection) {
         return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
             try {
-                return method.getName().equals("isClosed") ? Boolean.FALSE : method.invoke(connection, arguments);
+                return method.getName().equals("isClosed") ? false : method.invoke(connection, arguments);
             } catch (InvocationTargetException e) {
                 throw e.getTargetException();
             }
