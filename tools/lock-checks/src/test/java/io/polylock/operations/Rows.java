@@ -4,7 +4,10 @@ package io.polylock.operations;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The rows of the test of operations, in the order of the table in docs/development/failovers.md. */
+/**
+ * The rows of the test of operations, in the order of the table in docs/development/failovers.md. A row that allows a new Redisson client
+ * only 5 s runs alone, because beside other rows that client can need longer to open its connections.
+ */
 final class Rows {
 
     private static final String KILLED = "master killed";
@@ -26,11 +29,12 @@ final class Rows {
                         ReplicaDeployment::restartReplica,
                         Expected.noHarm(5)),
                 new Row<>(
-                        "Master and replica, Redisson",
-                        REPLICA_RESTARTS,
-                        ReplicaDeployment::forRedisson,
-                        ReplicaDeployment::restartReplica,
-                        Expected.noHarm(5)));
+                                "Master and replica, Redisson",
+                                REPLICA_RESTARTS,
+                                ReplicaDeployment::forRedisson,
+                                ReplicaDeployment::restartReplica,
+                                Expected.noHarm(5))
+                        .alone());
     }
 
     static Stream<Row<?>> sentinel() {
@@ -69,7 +73,7 @@ final class Rows {
                 plain.paused(Expected.noHarm(15)),
                 plain.killed(Expected.noHarm(20).losingReleases(2)),
                 plain.cutOff(Expected.noHarm(15).losingGrants(12)),
-                plain.replicaRestarts(Expected.noHarm(5)),
+                plain.replicaRestarts(Expected.noHarm(5)).alone(),
                 strict.cutOff(Expected.noHarm(20).losingReleases(2)));
     }
 
@@ -120,7 +124,8 @@ final class Rows {
                 new Row<>(setup, "`CLUSTER FAILOVER`", servers, ClusterDeployment::failOver, Expected.noHarm(10)),
                 new Row<>(setup, KILLED, servers, ClusterDeployment::killMaster, failure),
                 new Row<>(setup, "master hangs", servers, ClusterDeployment::hangMaster, failure),
-                new Row<>(setup, REPLICA_RESTARTS, servers, ClusterDeployment::restartReplica, Expected.noHarm(5)),
-                new Row<>(setup, "resharding", servers, ClusterDeployment::reshard, Expected.noHarm(5)));
+                new Row<>(setup, REPLICA_RESTARTS, servers, ClusterDeployment::restartReplica, Expected.noHarm(5))
+                        .alone(),
+                new Row<>(setup, "resharding", servers, ClusterDeployment::reshard, Expected.noHarm(5)).alone());
     }
 }
