@@ -65,6 +65,7 @@ public final class FailoverProxy {
                     Optional.ofNullable((Connection) inner.get(proxy)).ifPresent(detached::add);
                     inner.set(proxy, standIn(inner.getType(), connection));
                 }
+                leaveGroup(proxy);
             } catch (ReflectiveOperationException | RuntimeException e) {
                 warn(e);
             }
@@ -80,6 +81,19 @@ public final class FailoverProxy {
     private static Optional<Object> replicationProxy(Connection connection) {
         return DriverValue.read(OUTER, connection, Object.class)
                 .filter(proxy -> proxy.getClass().getName().equals(REPLICATION_CLASS));
+    }
+
+    /** A {@code replicationConnectionGroup} would change the hosts of the proxy, which could reconnect it. */
+    private static void leaveGroup(Object proxy) throws ReflectiveOperationException {
+        Field ofGroup = field(proxy, REPLICATION_CLASS, "connectionGroup");
+        Field member = field(proxy, REPLICATION_CLASS, "thisAsReplicationConnection");
+        Object group = ofGroup.get(proxy);
+        if (group != null) {
+            ofGroup.set(proxy, null); // Otherwise the group would count the connection again when it is closed.
+            group.getClass()
+                    .getMethod("handleCloseConnection", member.getType())
+                    .invoke(group, member.get(proxy));
+        }
     }
 
     /** Passes calls to the connection, but never reports that it is closed, because a running {@code setReadOnly} would then reconnect. */

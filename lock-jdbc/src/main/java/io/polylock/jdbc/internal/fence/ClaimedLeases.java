@@ -3,6 +3,7 @@ package io.polylock.jdbc.internal.fence;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.Lease;
+import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.Collections;
@@ -12,7 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** What a fence remembers about each lease. It keeps no lease reachable, because the manager would go on renewing that. Thread-safe. */
 public final class ClaimedLeases {
@@ -40,9 +43,10 @@ public final class ClaimedLeases {
     }
 
     /** Plans the end of a transaction for the loss of any of the leases. Returns the step that cancels it or waits for it, and tells whether it has run. */
-    public BooleanSupplier abortOnLoss(List<Lease> leases, FenceTable.Holder holder, Runnable endOfConnection) {
+    public BooleanSupplier abortOnLoss(
+            List<Lease> leases, FenceTable.Holder holder, Consumer<Executor> endOfConnection) {
         Abort abort = new Abort(() -> {
-            endOfConnection.run();
+            endOfConnection.accept(closing -> LentConnection.inBackground(threads, closing));
             maintenance.cancelStatementOf(holder);
         });
         List<Set<Abort>> planned = leases.stream()
