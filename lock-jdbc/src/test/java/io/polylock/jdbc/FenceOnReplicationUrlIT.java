@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.Lease;
 import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.PlainSql;
+import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.servers.MySqlServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.spi.Deadline;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -113,6 +116,90 @@ class FenceOnReplicationUrlIT {
         }
     }
 
+    @Test
+    void aConnectionGroupChangesItsHostsWhileAnAbortedHolderKeepsItsConnection() throws Exception {
+        String hosts = "(type=source,host=$A),(type=replica,host=$A)";
+        String replica = "localhost:" + SERVER.port();
+        try (Connection aborted = connect(hosts, "sslMode=DISABLED&replicationConnectionGroup=shop");
+                Connection healthy = connect(hosts, "sslMode=DISABLED&replicationConnectionGroup=shop")) {
+            Claim.Watch watch = abortedClaim(aborted);
+
+            Class.forName("com.mysql.cj.jdbc.ha.ReplicationConnectionGroupManager")
+                    .getMethod("addReplicaHost", String.class, String.class)
+                    .invoke(null, "shop", replica);
+
+            assertThat(healthy.getClass()
+                            .getMethod("isHostReplica", String.class)
+                            .invoke(healthy, replica))
+                    .isEqualTo(true);
+            watch.close();
+        }
+    }
+
+    /** A socket with TLS waits at its close for the server, up to its timeout. */
+    @Test
+    void theAbortDoesNotWaitForASilentReplica() throws Exception {
+        try (MySqlServer replica = MySqlServer.start()) {
+            Connection connection = connect(
+                    "(type=source,host=$A),(type=replica,host=127.0.0.1,port=" + replica.port() + ")",
+                    "socketTimeout=600000");
+            replica.pause();
+            try {
+                assertThat(db.inBackground(() -> {
+                            abortedClaim(connection).close();
+                            return true;
+                        }))
+                        .succeedsWithin(PATIENCE);
+            } finally {
+                replica.resume();
+            }
+        }
+    }
+
+    @Test
+    void aPoolCanAbortAConnectionOnWhichTheBackendRunsStatements() throws Exception {
+        for (int i = 0; i < 50; i++) {
+            Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
+            Connection ofBackend = new BorrowedConnection(connection).connection();
+            CountDownLatch running = new CountDownLatch(3);
+            var unused = db.inBackground(() -> {
+                while (!connection.isClosed()) {
+                    PlainSql.execute(ofBackend, "DO 1");
+                    running.countDown();
+                }
+                return true;
+            });
+
+            assertThat(abortAfter(running, connection)).succeedsWithin(PATIENCE);
+        }
+    }
+
+    /** With this option the driver picks a source after each statement with autocommit, and copies the settings to it. */
+    @Test
+    void theBackendRestoresAutocommitAfterTheDriverHasChangedTheHost() throws Exception {
+        for (String mode : List.of("replication", "loadbalance")) {
+            try (HikariDataSource pool = new HikariDataSource()) {
+                String hosts = "(type=source,host=127.0.0.1,port=$P),(type=source,host=localhost,port=$P)"
+                        .replace("$P", "" + SERVER.port());
+                pool.setJdbcUrl("jdbc:mysql:" + mode + "://"
+                        + (mode.equals("loadbalance") ? hosts.replace("type=source,", "") : hosts)
+                        + "/polylock?user=polylock&sslMode=DISABLED&loadBalanceAutoCommitStatementThreshold=1");
+                pool.setAutoCommit(false);
+                pool.setMaximumPoolSize(1);
+                for (int i = 0; i < 50; i++) {
+                    BorrowedConnection borrowed = new BorrowedConnection(pool.getConnection());
+                    borrowed.prepare(Deadline.in(PATIENCE));
+                    PlainSql.execute(borrowed.connection(), "DO 1");
+                    borrowed.giveBack();
+
+                    try (Connection ofApplication = pool.getConnection()) {
+                        assertThat(ofApplication.getAutoCommit()).as(mode).isFalse();
+                    }
+                }
+            }
+        }
+    }
+
     /** A pool aborts its connections at the shutdown, when the fence may be cancelling a statement or deleting rows. */
     @Test
     void aPoolCanAbortAConnectionOnWhichTheFenceRunsStatements() throws Exception {
@@ -129,13 +216,16 @@ class FenceOnReplicationUrlIT {
             });
             fence.claim(transaction, PATIENCE, leases);
 
-            assertThat(db.inBackground(() -> {
-                        running.await();
-                        connection.abort(Runnable::run);
-                        return true;
-                    }))
-                    .succeedsWithin(PATIENCE);
+            assertThat(abortAfter(running, connection)).succeedsWithin(PATIENCE);
         }
+    }
+
+    private Future<Boolean> abortAfter(CountDownLatch running, Connection connection) {
+        return db.inBackground(() -> {
+            running.await();
+            connection.abort(Runnable::run);
+            return true;
+        });
     }
 
     private Claim.Watch abortedClaim(Connection connection) throws SQLException, InterruptedException {
@@ -155,9 +245,13 @@ class FenceOnReplicationUrlIT {
     }
 
     private static Connection connect(String hosts) throws SQLException {
+        return connect(hosts, "sslMode=DISABLED");
+    }
+
+    private static Connection connect(String hosts, String options) throws SQLException {
         return DriverManager.getConnection("jdbc:mysql:replication://"
                 + hosts.replace("$A", "127.0.0.1,port=" + SERVER.port())
                         .replace("$B", "localhost,port=" + SERVER.port())
-                + "/polylock?user=polylock&sslMode=DISABLED");
+                + "/polylock?user=polylock&" + options);
     }
 }

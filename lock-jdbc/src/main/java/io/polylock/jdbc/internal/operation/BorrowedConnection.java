@@ -151,7 +151,8 @@ public final class BorrowedConnection {
         try {
             connection.setNetworkTimeout(Runnable::run, settings.get().networkTimeout());
             if (!settings.get().autoCommit()) {
-                connection.setAutoCommit(false);
+                // Connector/J may have changed the host, and copies this setting to each further one.
+                LentConnection.forStatements(lent).setAutoCommit(false);
             }
         } catch (SQLException | RuntimeException e) {
             markBroken();
