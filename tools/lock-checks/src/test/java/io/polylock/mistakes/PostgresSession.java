@@ -38,9 +38,11 @@ final class PostgresSession implements Session {
     private static final String DELETE = "DELETE FROM polylock WHERE name = :name";
     private static final String OF_OWNER = " AND owner = :owner";
     private static final String IF_HELD = OF_OWNER + " AND expires_at > :now";
+    /** Reads the clock once. With two readings, the time of a row that never expires would vary. */
     private static final String READ = "SELECT id, owner,"
-            + " floor(1000 * extract(epoch FROM least(expires_at, :now + interval '9 years') - :now))"
+            + " floor(1000 * least(extract(epoch FROM expires_at) - extract(epoch FROM :now), 9 * 365 * 86400))"
             + " FROM polylock WHERE name = :name";
+
     private static final String READ_FOR_UPDATE = READ + " FOR UPDATE";
     private static final Pattern PARAMETER = Pattern.compile(":(name|owner|ttl|now)\\b");
 
