@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The proxy by which Connector/J replaces a broken connection if the URL has several hosts.
+ * The proxy by which Connector/J or MariaDB's driver replaces a broken connection if the URL has several hosts.
  *
  * <p>{@code jdbc:mysql:replication} puts a second proxy around it. The connection locks the outer proxy first, and its statements lock
  * it last. So a pool that closes the connection on another thread can deadlock with a statement.
@@ -23,16 +25,19 @@ public final class FailoverProxy {
     private static final String PROXY_OF_WRAPPER = "com.mysql.cj.jdbc.ha.MultiHostMySQLConnection#thisAsProxy";
     private static final String PROXY_CLASS = "com.mysql.cj.jdbc.ha.MultiHostConnectionProxy";
     private static final String REPLICATION_CLASS = "com.mysql.cj.jdbc.ha.ReplicationConnectionProxy";
+    private static final String MARIADB_CLASS = "org.mariadb.jdbc.client.impl.MultiPrimaryClient";
 
     private static final List<DriverValue> INNER =
             List.of(DriverValue.of(CONNECTION, "getMultiHostParentProxy", PROXY_OF_WRAPPER));
     private static final List<DriverValue> OUTER =
             List.of(DriverValue.of(CONNECTION, "getMultiHostSafeProxy", PROXY_OF_WRAPPER));
+    private static final List<DriverValue> MARIADB_CLIENT =
+            List.of(DriverValue.of("org.mariadb.jdbc.Connection", "getClient"));
 
     private FailoverProxy() {}
 
     /**
-     * Sets the flags with which the proxy refuses all statements and opens no new connection. The flags are private, but the proxy's {@code close}
+     * Sets the flags with which Connector/J's proxy refuses all statements and opens no new connection. The flags are private, but the proxy's {@code close}
      * would wait for a running statement, and could deadlock with it. Does nothing if there is no proxy.
      *
      * @param connection the result of {@link LentConnection#toPresentServer}
@@ -46,6 +51,26 @@ public final class FailoverProxy {
                 warn(e);
             }
         });
+    }
+
+    /**
+     * Makes MariaDB's proxy refuse new statements, and lets the running one finish. Does nothing if there is no such proxy.
+     *
+     * @return the step that ends the refusal; until it runs, the proxy also ignores {@code abort} and {@code close}
+     */
+    public static Runnable refuseStatements(Connection connection) {
+        Optional<Object> proxy = DriverValue.read(MARIADB_CLIENT, connection, Object.class)
+                .filter(client -> client.getClass().getSimpleName().startsWith("MultiPrimary"));
+        try {
+            if (proxy.isPresent() && !connection.isClosed()) {
+                Field closed = field(proxy.get(), MARIADB_CLASS, "closed");
+                closed.setBoolean(proxy.get(), true);
+                return () -> BestEffort.quietly(() -> closed.setBoolean(proxy.get(), false));
+            }
+        } catch (SQLException | ReflectiveOperationException | RuntimeException e) {
+            warn(e);
+        }
+        return () -> {};
     }
 
     /**
@@ -117,7 +142,7 @@ public final class FailoverProxy {
     private static void warn(Exception cause) {
         SafeLog.logFailure(
                 Level.WARNING,
-                "this version of Connector/J may reconnect or block a holder that the fence has aborted; use one that Polylock supports",
+                "this version of the JDBC driver may reconnect or block a holder that the fence has aborted; use one that Polylock supports",
                 cause);
     }
 }
