@@ -51,6 +51,7 @@ class FenceOnMariaDbHostsIT {
             watch.close();
 
             assertThat(loop).succeedsWithin(PATIENCE).isEqualTo(true);
+            assertThat(db.number("SELECT n FROM counter")).isOne();
             try (Connection next = connect()) {
                 assertThat(LentConnection.host(next)).isPresent().isEqualTo(firstHost);
             }
@@ -65,7 +66,7 @@ class FenceOnMariaDbHostsIT {
             Deadline deadline = Deadline.in(PATIENCE);
             while (!deadline.hasPassed()) {
                 try {
-                    PlainSql.execute(connection, "DO SLEEP(0.02)");
+                    PlainSql.execute(connection, "UPDATE counter SET n = n + 100");
                 } catch (SQLException e) {
                     if (e.getErrorCode() != 1317) { // cancelled
                         return true;

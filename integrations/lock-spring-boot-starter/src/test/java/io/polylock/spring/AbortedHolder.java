@@ -89,7 +89,7 @@ record AbortedHolder(ConfigurableApplicationContext application, int account) {
                 sql.accept("DELETE FROM busy WHERE id = " + account);
             }
             while (hang == Hang.IN_A_LOOP && !wakes.isDone()) {
-                sql.accept("DO SLEEP(0.02)");
+                add(sql, 10); // Not SLEEP, whose cancellation can stall on MariaDB for two seconds.
             }
             wakes.join();
             add(sql, 100);

@@ -60,7 +60,9 @@ public final class FailoverProxy {
      */
     public static Runnable refuseStatements(Connection connection) {
         Optional<Object> proxy = DriverValue.read(MARIADB_CLIENT, connection, Object.class)
-                .filter(client -> client.getClass().getSimpleName().startsWith("MultiPrimary"));
+                .filter(client -> DriverClasses.find(MARIADB_CLASS)
+                        .filter(type -> type.isInstance(client))
+                        .isPresent());
         try {
             if (proxy.isPresent() && !connection.isClosed()) {
                 Field closed = field(proxy.get(), MARIADB_CLASS, "closed");
