@@ -21,7 +21,7 @@
       <!-- one annotation, which only the Kotlin compiler reads -->
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>2.4.21</version>
+      <version>2.5.0</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

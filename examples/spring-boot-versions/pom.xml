@@ -11,7 +11,7 @@
   <version>1</version>
 
   <properties>
-    <boot>4.2.0</boot>
+    <boot>4.2.1</boot>
     <polylock>0.1.0-SNAPSHOT</polylock>
   </properties>
 

@@ -19,7 +19,7 @@
 
   <properties>
     <!-- also runs with 1.15: -Dmicrometer.version=1.15.12 -->
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.12,)", "prefers": "${micrometer.version}"}}

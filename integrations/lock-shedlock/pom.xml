@@ -18,7 +18,7 @@
   <description>Keeps the locks of ShedLock's scheduled jobs in any store of Polylock.</description>
 
   <properties>
-    <shedlock.version>7.10.1</shedlock.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "net.javacrumbs.shedlock", "module": "shedlock-core", "version": {"requires": "${shedlock.version}"}, "excludes": [

@@ -19,9 +19,9 @@
 
   <properties>
     <!-- The module is compiled against this version. The BOM of an application selects its own. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- those of this Spring Boot -->
-    <spring.version>7.1.0</spring.version>
+    <spring.version>7.1.1</spring.version>
     <mongodb.version>5.13.0</mongodb.version>
     <!-- the integration tests mostly wait for applications to start -->
     <test.forks>2</test.forks>
@@ -121,13 +121,13 @@
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis</artifactId>
-      <version>3.5.19</version>
+      <version>3.6.0</version>
       <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis-spring</artifactId>
-      <version>4.0.0</version>
+      <version>4.1.0</version>
       <optional>true</optional>
     </dependency>
     <dependency>
@@ -220,7 +220,7 @@
     <dependency>
       <groupId>org.springframework.retry</groupId>
       <artifactId>spring-retry</artifactId>
-      <version>2.0.12</version>
+      <version>2.0.13</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -231,14 +231,14 @@
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-spring6</artifactId>
-      <version>2.3.0</version>
+      <version>2.4.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.jooq</groupId>
       <artifactId>jooq</artifactId>
       <!-- the last line for Java 17 -->
-      <version>3.19.39</version>
+      <version>3.19.40</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -269,7 +269,7 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>2.4.21</version>
+      <version>2.5.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -20,13 +20,14 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <locale.check>OFF</locale.check>
     <!-- the versions that Spring Integration needs -->
-    <spring.version>7.0.10</spring.version>
-    <spring-boot.version>4.1.3</spring-boot.version>
-    <spring-integration.version>7.1.2</spring-integration.version>
-    <shedlock.version>7.10.1</shedlock.version>
+    <spring.version>7.1.1</spring.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <!-- built for Jedis 5.1, and also works with the Jedis of Polylock -->
     <shedlock-jedis.version>5.12.0</shedlock-jedis.version>
     <shedlock-mongo.version>7.9.0</shedlock-mongo.version>
+    <shedlock-redis.version>7.10.1</shedlock-redis.version>
     <batik.version>1.20</batik.version>
   </properties>
 
@@ -42,19 +43,19 @@
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
-        <version>4.2.16.Final</version>
+        <version>4.2.22.Final</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.projectreactor</groupId>
         <artifactId>reactor-core</artifactId>
-        <version>3.8.8</version>
+        <version>3.9.1</version>
       </dependency>
       <dependency>
         <groupId>org.springframework.data</groupId>
         <artifactId>spring-data-redis</artifactId>
-        <version>4.1.2</version>
+        <version>4.2.1</version>
       </dependency>
       <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
@@ -62,14 +63,20 @@
         <version>${shedlock.version}</version>
       </dependency>
       <dependency>
+        <!-- the version of Lettuce, which is newer than that of Jedis -->
+        <groupId>redis.clients.authentication</groupId>
+        <artifactId>redis-authx-core</artifactId>
+        <version>0.2.0</version>
+      </dependency>
+      <dependency>
         <groupId>commons-logging</groupId>
         <artifactId>commons-logging</artifactId>
-        <version>1.3.5</version>
+        <version>1.4.0</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-observation</artifactId>
-        <version>1.17.2</version>
+        <version>1.18.1</version>
       </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
@@ -132,7 +139,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-provider-redis-spring</artifactId>
-      <version>${shedlock.version}</version>
+      <version>${shedlock-redis.version}</version>
     </dependency>
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
@@ -157,7 +164,7 @@
     <dependency>
       <groupId>io.lettuce</groupId>
       <artifactId>lettuce-core</artifactId>
-      <version>7.6.0.RELEASE</version>
+      <version>7.9.0.RELEASE</version>
     </dependency>
     <dependency>
       <groupId>org.hdrhistogram</groupId>

@@ -53,7 +53,7 @@
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
-      <version>7.2.0</version>
+      <version>7.2.1</version>
       <scope>test</scope>
       <exclusions>
         <!-- the record of public names needs only its interfaces -->

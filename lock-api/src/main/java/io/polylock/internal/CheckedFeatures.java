@@ -23,6 +23,7 @@ final class CheckedFeatures {
     private CheckedFeatures() {}
 
     /** Returns a feature whose operations have no arguments as it is. */
+    @SuppressWarnings("ReferenceEquality")
     static <F extends BackendFeature> F of(Class<F> type, F feature) {
         if (!type.isInterface()
                 || type.isSealed()

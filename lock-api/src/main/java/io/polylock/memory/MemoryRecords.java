@@ -122,9 +122,11 @@ final class MemoryRecords {
         if (!groups.containsKey(name)) {
             return held(name).map(this::freeIn);
         }
-        return groups.get(name).heldBackFor(nowMicros()).or(() -> readers(name)
-                .filter(group -> group.size(nowMicros()) >= ReadLeases.MAX_READERS)
-                .map(full -> ReadLeases.RETRY_WHEN_FULL));
+        return groups.get(name)
+                .heldBackFor(nowMicros())
+                .or(() -> readers(name)
+                        .filter(group -> group.size(nowMicros()) >= ReadLeases.MAX_READERS)
+                        .map(full -> ReadLeases.RETRY_WHEN_FULL));
     }
 
     /** Returns false if the last grant was exclusive. */

@@ -44,6 +44,7 @@ final class MemorySignals {
      * Notifies the next subscriber. The client that released the lock is notified only if no other client has
      * subscribed.
      */
+    @SuppressWarnings("ReferenceEquality")
     void released(String name, Object client) {
         Subscriber next;
         synchronized (this) {
@@ -62,6 +63,7 @@ final class MemorySignals {
         next.listener.released();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     synchronized boolean hasOtherThan(String name, Object client) {
         return queueOf(name).stream().anyMatch(subscriber -> subscriber.client != client);
     }
@@ -85,6 +87,7 @@ final class MemorySignals {
         return answer;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private synchronized List<Subscriber> takePendingSignals(String name, Object client) {
         List<Subscriber> notified = queueOf(name).stream()
                 .filter(subscriber -> subscriber.client == client && subscriber.signalPending)

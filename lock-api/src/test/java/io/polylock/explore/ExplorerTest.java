@@ -200,8 +200,9 @@ class ExplorerTest {
             CheckedManager manager = run.manager("m", Config.DEFAULT.withClock(ClockThatLosesWakeUps::new));
             CheckedLease lease = manager.acquireBeforeStart(NOT_RENEWED);
             run.thread("holder", lease::release);
-            run.thread("waiter", () -> manager.acquireWithoutDelay(NOT_RENEWED, LONG_WAIT)
-                    .ifPresent(CheckedLease::release));
+            run.thread(
+                    "waiter",
+                    () -> manager.acquireWithoutDelay(NOT_RENEWED, LONG_WAIT).ifPresent(CheckedLease::release));
         });
     }
 
@@ -226,8 +227,9 @@ class ExplorerTest {
                     Config.DEFAULT.withBackend(backend ->
                             DelegatingBackend.withFeature(backend, ReleaseSignals.class, signalsThatAreLost(backend))));
             run.thread("holder", lease::release);
-            run.thread("waiter", () -> other.acquireWithoutDelay(NOT_RENEWED, LONG_WAIT)
-                    .ifPresent(CheckedLease::release));
+            run.thread(
+                    "waiter",
+                    () -> other.acquireWithoutDelay(NOT_RENEWED, LONG_WAIT).ifPresent(CheckedLease::release));
         });
     }
 

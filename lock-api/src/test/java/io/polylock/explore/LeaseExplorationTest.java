@@ -261,8 +261,9 @@ class LeaseExplorationTest {
 
     static void interruptAndAcquire(ScenarioRun run) {
         CheckedManager manager = run.manager("m");
-        run.thread("caller", () -> manager.acquire(NOT_RENEWED, Duration.ofSeconds(5))
-                .ifPresent(CheckedLease::release));
+        run.thread(
+                "caller",
+                () -> manager.acquire(NOT_RENEWED, Duration.ofSeconds(5)).ifPresent(CheckedLease::release));
         run.thread("interrupter", () -> run.interrupt("caller"));
     }
 

@@ -25,7 +25,7 @@ final class WorkerThreads {
         private Worker(WorkerThreads workerThreads, String name) {
             this.workerThreads = workerThreads;
             this.thread = new Thread(this::work, name) {
-                /** Tells the schedule about an interrupt by another thread, so that it ends a wait. */
+                // Tells the schedule about an interrupt by another thread, so that it ends a wait.
                 @Override
                 public void interrupt() {
                     if (equals(currentThread())) {

@@ -98,8 +98,9 @@ class OperatorCallsTest {
                 .contains(lease.fencingToken());
         assertThat(engineFixture.holder()).isEmpty();
         engineFixture.clock.advance(EngineFixture.TTL);
-        assertThatThrownBy(lease::close).isInstanceOfSatisfying(LeaseLostException.class, e -> assertThat(e.lossCause())
-                .isEqualTo(LossCause.REVOKED));
+        assertThatThrownBy(lease::close)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lossCause()).isEqualTo(LossCause.REVOKED));
     }
 
     @Test

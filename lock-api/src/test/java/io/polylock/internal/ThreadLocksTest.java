@@ -320,8 +320,9 @@ class ThreadLocksTest {
 
     @Test
     void aNestedCallInALongFixedHoldStartsItsRenewalWithoutTheStore() {
-        Lock outer = ThreadLocks.of(engineFixture.manager, each -> each.withTtl(Duration.ofMinutes(10))
-                        .withoutRenewal())
+        Lock outer = ThreadLocks.of(
+                        engineFixture.manager,
+                        each -> each.withTtl(Duration.ofMinutes(10)).withoutRenewal())
                 .lock(EngineFixture.NAME);
         outer.lock();
         engineFixture.store.setNetwork(Network.REFUSES);

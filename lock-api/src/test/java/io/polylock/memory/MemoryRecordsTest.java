@@ -301,8 +301,9 @@ class MemoryRecordsTest {
     }
 
     private static void assertRefusedByStore(org.assertj.core.api.ThrowableAssert.ThrowingCallable step) {
-        assertThatThrownBy(step).isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                .isEqualTo(Outcome.REFUSED));
+        assertThatThrownBy(step)
+                .isInstanceOfSatisfying(
+                        LockBackendException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED));
     }
 
     @Test

@@ -93,12 +93,11 @@ final class Rush {
     private Call newCall(int number) {
         boolean reads = kind == Kind.READERS_AND_WRITERS && number / clients.size() % 4 != 0;
         LockOptions terms = world.dice.oneOf(world.setup.terms()).withMode(reads ? LockMode.READ : LockMode.WRITE);
-        List<String> locks =
-                switch (kind) {
-                    case ACQUIRE_ALL -> List.of("cart " + number, "item", "user " + number);
-                    case PERMITS -> List.of(Setup.POOL);
-                    default -> List.of("item");
-                };
+        List<String> locks = switch (kind) {
+            case ACQUIRE_ALL -> List.of("cart " + number, "item", "user " + number);
+            case PERMITS -> List.of(Setup.POOL);
+            default -> List.of("item");
+        };
         return new Call(clients.get(number % clients.size()), "call " + number, locks, terms, WAIT, world.now());
     }
 

@@ -177,10 +177,14 @@ final class SimulatedBackend implements LockBackend {
         /** The holder gets a constant owner hint, because the real one differs between the runs of a seed. */
         @Override
         public Optional<Holder> inspect(LockName name, Duration limit) {
-            return link.send(requests.withoutOwner("inspect", name, limit, () -> requests.feature(Inspection.class)
-                    .inspect(name, limit)
-                    .map(found ->
-                            new Holder(found.name(), "", found.label(), found.remaining(), found.fencingToken()))));
+            return link.send(requests.withoutOwner(
+                    "inspect",
+                    name,
+                    limit,
+                    () -> requests.feature(Inspection.class)
+                            .inspect(name, limit)
+                            .map(found -> new Holder(
+                                    found.name(), "", found.label(), found.remaining(), found.fencingToken()))));
         }
 
         @Override

@@ -304,8 +304,10 @@ final class FenceScenarios {
     }
 
     static void awaitCleanup() {
-        Eventually.until(PATIENCE, () -> Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().equals("polylock-fence-cleanup")));
+        Eventually.until(
+                PATIENCE,
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().equals("polylock-fence-cleanup")));
     }
 
     private static void jdbiCall(FenceFixture db) throws Exception {
@@ -335,8 +337,8 @@ final class FenceScenarios {
             }
         });
         assertThatExceptionOfType(LeaseLostException.class)
-                .isThrownBy(
-                        () -> transactions.run(watched.lock("a").withTtl(Duration.ofSeconds(6)), PATIENCE, handle -> {
+                .isThrownBy(() ->
+                        transactions.run(watched.lock("a").withTtl(Duration.ofSeconds(6)), PATIENCE, handle -> {
                             increment(handle);
                             db.locks.revoke("a");
                             assertThat(lost.await(PATIENCE.toSeconds(), TimeUnit.SECONDS))

@@ -207,9 +207,10 @@ public final class HostListScenarios {
             first.kill();
             // These servers have equal timelines, so the backend must see the second one read-only before its
             // promotion.
-            Eventually.until(Outages.PATIENCE, () -> String.valueOf(
-                            failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT))))
-                    .contains("read-only"));
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> String.valueOf(failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT))))
+                            .contains("read-only"));
             second.promote();
             assertGrantsOn(second, client);
             first.restart();
@@ -229,8 +230,9 @@ public final class HostListScenarios {
             first.restart();
             assertGrantsOn(first, client);
             second.restart();
-            Eventually.until(Outages.PATIENCE, () -> log.messages().stream()
-                    .anyMatch(message -> message.contains(" is writable")));
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> log.messages().stream().anyMatch(message -> message.contains(" is writable")));
         }
     }
 
@@ -319,8 +321,10 @@ public final class HostListScenarios {
                 Pool.Client client = Pool.OWN.open(listOf(firewall.url(), second.url()), 2)) {
             second.promote();
 
-            Eventually.until(Outages.PATIENCE, () -> log.messages().stream()
-                    .anyMatch(message -> message.contains(Firewall.address(second.url()) + " is writable")));
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> log.messages().stream()
+                            .anyMatch(message -> message.contains(Firewall.address(second.url()) + " is writable")));
             for (int i = 0; i < 3; i++) {
                 var unused = granted(client.backend(), Outages.unused(Outages.PATIENCE));
                 firewall.dropSilently();

@@ -102,8 +102,9 @@ final class OrdinarySetups {
                     assertThat(other.lock(name).tryAcquire()).isEmpty();
                     assertThat(lease.release()).isEqualTo(ReleaseOutcome.RELEASED);
                 }
-                assertThat(log.messages()).zipSatisfy(warnings, (message, part) -> assertThat(message)
-                        .contains(part));
+                assertThat(log.messages())
+                        .zipSatisfy(
+                                warnings, (message, part) -> assertThat(message).contains(part));
             }
         }
     }

@@ -118,11 +118,14 @@ public final class PoolComparison implements AutoCloseable {
     }
 
     public void serverIsReadOnly(Runnable begin, Runnable end) {
-        during("read-only", begin, end, pair -> assertThat(
-                        failure(() -> pair.backend().tryAcquire(unused(PATIENCE))))
-                .hasMessageContaining("is read-only")
-                .message()
-                .containsPattern("closed \\d+ of the pool's connections to find the primary"));
+        during(
+                "read-only",
+                begin,
+                end,
+                pair -> assertThat(failure(() -> pair.backend().tryAcquire(unused(PATIENCE))))
+                        .hasMessageContaining("is read-only")
+                        .message()
+                        .containsPattern("closed \\d+ of the pool's connections to find the primary"));
     }
 
     public void serverRestarts(Runnable restart) {

@@ -137,10 +137,12 @@ class PostgresSetupsIT {
                     var unused = granted(backend, Outages.unused(Outages.PATIENCE));
                 }
                 PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
-                Eventually.until(Outages.PATIENCE, () -> new JdbcTemplate(pool)
-                        .queryForList(
-                                "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'polylock' AND pid <> pg_backend_pid()")
-                        .isEmpty());
+                Eventually.until(
+                        Outages.PATIENCE,
+                        () -> new JdbcTemplate(pool)
+                                .queryForList(
+                                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'polylock' AND pid <> pg_backend_pid()")
+                                .isEmpty());
 
                 assertThat(granted(backend, Outages.unused(Outages.PATIENCE))).isPositive();
                 assertThat(log.messages()).singleElement().asString().contains("cannot see the other hosts");
@@ -187,9 +189,11 @@ class PostgresSetupsIT {
                 LockManager other = LockManager.open(one)) {
             Lease held = other.lock("awaited").acquire(Outages.PATIENCE);
             CompletableFuture<Lease> waiting = locks.lock("awaited").acquireAsync(Outages.PATIENCE);
-            Eventually.until(Outages.PATIENCE, () -> !primary.queryForList(
-                            "SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND application_name = 'listening'")
-                    .isEmpty());
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> !primary.queryForList(
+                                    "SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND application_name = 'listening'")
+                            .isEmpty());
             held.close();
             waiting.join().close();
         }
@@ -201,17 +205,14 @@ class PostgresSetupsIT {
         try (PostgresServer server = PostgresServer.start();
                 Connection admin = server.connectAsAdmin()) {
             LockManager.open(server.url() + "&polylock.createTable=true").close();
-            PlainSql.execute(
-                    admin,
-                    """
+            PlainSql.execute(admin, """
                     CREATE SEQUENCE questions; GRANT ALL ON questions TO polylock;
                     ALTER FUNCTION pg_walfile_name RENAME TO former_name; ALTER FUNCTION pg_partition_tree RENAME TO former_tree;
                     CREATE FUNCTION pg_catalog.pg_walfile_name(pg_lsn) RETURNS text LANGUAGE plpgsql
                     AS $$ BEGIN PERFORM nextval('public.questions'); RAISE SQLSTATE '%1$s'; END $$;
                     CREATE FUNCTION pg_catalog.pg_partition_tree(regclass) RETURNS TABLE (relid regclass) LANGUAGE plpgsql
                     AS $$ BEGIN RAISE SQLSTATE '%1$s'; END $$
-                    """
-                            .formatted(state));
+                    """.formatted(state));
             for (String url : List.of(server.url(), server.url().replace("//", "//localhost:" + server.port() + ","))) {
                 try (HikariDataSource pool = new HikariDataSource();
                         LockBackend backend = JdbcLockBackend.of(pool).withSharedPool()) {
@@ -253,9 +254,10 @@ class PostgresSetupsIT {
         DriverManager.getConnection(url).close(); // outlasts the login of the backend
 
         JdbcTemplate sql = new JdbcTemplate(new DriverManagerDataSource(SERVER.url()));
-        Eventually.until(Outages.PATIENCE, () -> sql.queryForList(
-                        "SELECT pid FROM pg_stat_activity WHERE application_name = 'closing'")
-                .isEmpty());
+        Eventually.until(
+                Outages.PATIENCE,
+                () -> sql.queryForList("SELECT pid FROM pg_stat_activity WHERE application_name = 'closing'")
+                        .isEmpty());
     }
 
     private static void createUserOrders(PostgresServer server) throws IOException, SQLException {

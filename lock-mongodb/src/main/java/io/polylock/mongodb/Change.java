@@ -16,8 +16,7 @@ import org.bson.RawBsonDocument;
  * request, which an {@link Update} has. A missing field is smaller than any date, so a new document is free.
  */
 enum Change {
-    ACQUIRE(
-            """
+    ACQUIRE("""
             {$switch: {default: MARKED, branches: [
               {case: {$and: [IS_FREE, HAS_TOKENS]}, then: GRANTED},
               {case: IS_OWNER, then: RENEWED}]}}"""),
@@ -27,8 +26,7 @@ enum Change {
     RELEASE("{$cond: [IS_OWNER, RELEASED, '$$ROOT']}"),
 
     /** Keeps all waiting clients, which get no signal. */
-    HAND_OVER(
-            """
+    HAND_OVER("""
             {$switch: {default: '$$ROOT', branches: [
               {case: {$and: [IS_EXCLUSIVE, {$eq: ['$owner', '$$giver']}, HAS_TOKENS]},
                then: {$mergeObjects: [GRANTED, {waiters: '$waiters'}]}},
@@ -36,8 +34,7 @@ enum Change {
 
     REVOKE("{$cond: [{$and: [IS_HELD, {$eq: [{$indexOfBytes: ['$owner', '$$hint']}, 0]}]}, RELEASED, '$$ROOT']}"),
 
-    ACQUIRE_READ(
-            """
+    ACQUIRE_READ("""
             {$let: {vars: MEMBERS, in: {$switch: {default: MARKED, branches: [
               {case: '$$own', then: JOINED},
               {case: {$gt: ['$heldBackUntil', '$$now']}, then: MARKED},
@@ -47,15 +44,13 @@ enum Change {
 
     RENEW_READ("{$let: {vars: MEMBERS, in: {$cond: ['$$own', JOINED, '$$ROOT']}}}"),
 
-    RELEASE_READ(
-            """
+    RELEASE_READ("""
             {$let: {vars: MEMBERS, in: {$switch: {default: '$$ROOT', branches: [
               {case: {$and: ['$$own', {$size: '$$others'}]},
                then: {$mergeObjects: ['$$ROOT', {readers: '$$others', expires: {$max: '$$others.expires'}}]}},
               {case: '$$own', then: RELEASED}]}}}}"""),
 
-    HOLD_BACK_READERS(
-            """
+    HOLD_BACK_READERS("""
             {$cond: [{$isArray: '$readers'},
               {$mergeObjects: ['$$ROOT', {heldBackUntil: {$max: ['$heldBackUntil', LEASE_END]}}]}, '$$ROOT']}""");
 
@@ -103,8 +98,7 @@ enum Change {
     /** The words in capitals. A term may use those below it. */
     private enum Term {
         /** An upsert begins with a document that has only its id. Any other document may belong to another program. */
-        IS_LOCK(
-                """
+        IS_LOCK("""
                 {$or: [{$eq: [[{$type: '$expires'}, {$type: '$token'}], ['date', 'long']]},
                        {$eq: ['$$ROOT', {_id: '$_id'}]}]}"""),
         IS_OWNER("{$and: [IS_EXCLUSIVE, {$eq: ['$owner', '$$owner']}]}"),
@@ -112,33 +106,27 @@ enum Change {
         HAS_TOKENS("{$lt: ['$token', " + (Fencing.TOKEN_LIMIT - 1) + "]}"),
 
         /** The end of the caller's read lease or null, and the other readers whose leases have not ended. */
-        MEMBERS(
-                """
+        MEMBERS("""
                 {own: {$max: {$map: {input: {$filter: {input: LIVE_READERS, cond: {$eq: ['$$this.owner', '$$owner']}}},
                                      in: '$$this.expires'}}},
                  others: {$filter: {input: LIVE_READERS, cond: {$ne: ['$$this.owner', '$$owner']}}}}"""),
-        LIVE_READERS(
-                """
+        LIVE_READERS("""
                 {$filter: {input: {$cond: [IS_HELD, {$ifNull: ['$readers', []]}, []]},
                            cond: {$gt: ['$$this.expires', '$$now']}}}"""),
         MAX_READERS(Integer.toString(ReadLeases.MAX_READERS)),
-        STARTED(
-                """
+        STARTED("""
                 {$mergeObjects: [GRANTED, {label: '', readers: [{owner: '$$owner', expires: LEASE_END}], signal: NEXT_SIGNAL}]}"""),
-        JOINED(
-                """
+        JOINED("""
                 {$mergeObjects: [RENEWED,
                   {readers: {$concatArrays: ['$$others', [{owner: '$$owner', expires: {$max: ['$$own', LEASE_END]}}]]}}]}"""),
 
-        GRANTED(
-                """
+        GRANTED("""
                 {_id: '$_id', owner: '$$owner', label: '$$label', expires: LEASE_END, keepUntil: RETENTION_END,
                  token: {$max: [{$add: ['$token', 1]}, {$multiply: [{$toLong: '$$now'}, 1000]}]},
                  waiters: BEHIND}"""),
         RENEWED("{$mergeObjects: ['$$ROOT', {expires: {$max: ['$expires', LEASE_END]}, keepUntil: RETENTION_END}]}"),
         /** The year 1970 keeps the lock free if the clock is set back. The event has {@code woken} whole, because that field is new. */
-        RELEASED(
-                """
+        RELEASED("""
                 {$mergeObjects: ['$$ROOT', {expires: {$date: 0}, signal: NEXT_SIGNAL},
                   {$cond: ['$waiters', {woken: QUEUE, waiters: {$slice: [QUEUE, 1, MAX_WAITERS]}}, {}]}]}"""),
 

@@ -30,13 +30,11 @@ import org.bson.BsonValue;
 final class ChangeStreamSignals implements ReleaseSignals {
 
     /** The server records a change as an update or as a whole document, whichever is shorter. */
-    private static final BsonDocument SIGNALS = BsonDocument.parse(
-            """
+    private static final BsonDocument SIGNALS = BsonDocument.parse("""
             {$match: {$or: [{'updateDescription.updatedFields.signal': {$exists: true}},
                             {'fullDocument.signal': {$exists: true}}]}}""");
 
-    private static final BsonDocument FIELDS = BsonDocument.parse(
-            """
+    private static final BsonDocument FIELDS = BsonDocument.parse("""
             {$project: {documentKey: 1, clusterTime: 1,
                         woken: {$ifNull: ['$updateDescription.updatedFields.woken', '$fullDocument.woken']}}}""");
 

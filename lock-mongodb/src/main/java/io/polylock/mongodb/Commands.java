@@ -173,9 +173,12 @@ final class Commands {
     /** The driver also derives the server's limit, {@code maxTimeMS}, from the timeout. */
     private BsonDocument send(BsonDocument command, Deadline deadline) {
         long millis = Math.max(SHORTEST_LIMIT_MILLIS, deadline.remainingMillis());
-        BsonDocument reply = limits.run(Duration.ofMillis(millis), limit -> run(command, limit), () -> lastFailure
-                .map(last -> "; before that: " + last.getMessage())
-                .orElse(""));
+        BsonDocument reply = limits.run(
+                Duration.ofMillis(millis),
+                limit -> run(command, limit),
+                () -> lastFailure
+                        .map(last -> "; before that: " + last.getMessage())
+                        .orElse(""));
         idleFrom = Deadline.in(IDLE);
         return reply;
     }

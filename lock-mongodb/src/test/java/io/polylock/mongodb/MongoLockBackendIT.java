@@ -89,11 +89,7 @@ class MongoLockBackendIT {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     closeConnection: true                                              | UNKNOWN
                     writeConcernError: {code: 64, errmsg: 'replication timed out'}     | UNKNOWN
                     writeConcernError: {code: 13, errmsg: 'a code that else refuses'}  | UNKNOWN
@@ -138,11 +134,7 @@ class MongoLockBackendIT {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     update | writeConcernError: {code: 64, errmsg: 'replication timed out'}
                     find   | errorCode: 13
                     """)

@@ -58,11 +58,7 @@ class MongoSetupsIT {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     collation: {locale: 'en', strength: 2}  | use a collection without one
                     viewOn: 'orders', pipeline: []          | use a collection only for locks
                     validator: {price: {$exists: true}}     | use a collection only for locks

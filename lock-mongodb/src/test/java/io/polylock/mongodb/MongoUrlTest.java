@@ -10,10 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MongoUrlTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     mongodb://app:hunter2@127.0.0.1/?w=majority                              | must name the database
                     mongodb://app:hunter2@127.0.0.1/shop?collection=$cmd                     | name of the collection
                     mongodb://app:hunter2@127.0.0.1/shop?collection=system.users             | name of the collection

@@ -26,8 +26,7 @@ public final class FencedWrites {
      * Returns 1 if it wrote the fields, and 0 if the token is outdated. Tokens are compared as text, first by length, because Lua
      * uses doubles, which cannot represent all integers above 2^53.
      */
-    public static final String SCRIPT =
-            """
+    public static final String SCRIPT = """
             local token, last = ARGV[1], redis.call('hget', KEYS[1], 'fencing-token') or '0'
             if not (string.find(token, '^[1-9]%d*$') and string.find(last, '^%d+$')) then
               return redis.error_reply('ERR a fencing token must be a positive number in decimal digits')

@@ -147,8 +147,10 @@ class ClientOutcomesIT {
             assertThat(failure(() -> backend.tryAcquire(late)).outcome()).isEqualTo(Outcome.NOT_APPLIED);
 
             connectionIsFree.complete(null);
-            until(LIMIT, () -> ReplyValues.text(ask(server, Command.INFO, "commandstats"))
-                    .contains("cmdstat_eval:"));
+            until(
+                    LIMIT,
+                    () -> ReplyValues.text(ask(server, Command.INFO, "commandstats"))
+                            .contains("cmdstat_eval:"));
             assertThat(ask(server, Command.DBSIZE)).isEqualTo(0L);
         }
     }

@@ -86,8 +86,7 @@ class CompanionKeyIT {
     /** Redis 7.2.4 writes a round Lua number with an exponent, and then refuses it as a TTL. */
     @Test
     void scriptsPassLargeNumbersAsText() {
-        String strict =
-                """
+        String strict = """
                 local function strict(send)
                   return function(...)
                     for _, argument in ipairs({...}) do

@@ -18,8 +18,7 @@ record Format1Client(RedisClient redis) {
     static final String INCARNATION = "polylock\u0001node";
     static final String OWNER = "0123456789abcdef0123456789abcdef";
 
-    private static final String READ =
-            """
+    private static final String READ = """
             local retention = 3600000
             local function read(key, foreign, command)
               local value = redis.pcall(command or 'get', key)
@@ -40,8 +39,7 @@ record Format1Client(RedisClient redis) {
 
             """;
 
-    private static final String RENEW = READ
-            + """
+    private static final String RENEW = READ + """
             local held = holder()
             if held ~= ARGV[1] then
               return held and -1 or 0
@@ -57,8 +55,7 @@ record Format1Client(RedisClient redis) {
             return 1
             """;
 
-    private static final String RELEASE = READ
-            + """
+    private static final String RELEASE = READ + """
             local function tell(channel)
               local sharded = string.find(channel, '{', 1, true)
               return redis.pcall(sharded and 'spublish' or 'publish', channel, KEYS[1])
@@ -99,8 +96,7 @@ record Format1Client(RedisClient redis) {
             return signal(KEYS[2], ARGV[2]) and 2 or 1
             """;
 
-    private static final String ACQUIRE =
-            """
+    private static final String ACQUIRE = """
             local retention = tonumber(table.remove(ARGV))
             local function read(key, foreign, command)
               local value = redis.pcall(command or 'get', key)
@@ -165,8 +161,7 @@ record Format1Client(RedisClient redis) {
             return token_text
             """;
 
-    private static final String REVOKE =
-            """
+    private static final String REVOKE = """
             local retention = tonumber(table.remove(ARGV))
             local function read(key, foreign, command)
               local value = redis.pcall(command or 'get', key)

@@ -144,8 +144,9 @@ class RedisAclIT {
         }
         StringBuilder found = new StringBuilder();
         for (Object entry : (List<?>) acl("LOG")) {
-            ((List<?>) entry).forEach(part -> found.append(part instanceof byte[] text ? ReplyValues.text(text) : part)
-                    .append(' '));
+            ((List<?>) entry)
+                    .forEach(part -> found.append(part instanceof byte[] text ? ReplyValues.text(text) : part)
+                            .append(' '));
             found.append('\n');
         }
         return found.toString();

@@ -172,8 +172,10 @@ class RedisClusterAclIT {
                 SignalSubscriber subscriber =
                         parts.subscriber(topology, Duration.ofMillis(10), new IgnoringListener())) {
             subscriber.subscribe(KEY, Deadline.in(HastyRequests.ANSWER_WITHIN));
-            until(LONG, () -> ask(Command.CLIENT, "LIST", "TYPE", "pubsub").stream()
-                    .allMatch(list -> ReplyValues.text(list).isBlank()));
+            until(
+                    LONG,
+                    () -> ask(Command.CLIENT, "LIST", "TYPE", "pubsub").stream()
+                            .allMatch(list -> ReplyValues.text(list).isBlank()));
         }
     }
 

@@ -97,8 +97,9 @@ class RedisClusterFailoverIT {
         RedisServer replica = cluster.replicaOf(master);
         token(answered(() -> backend.tryAcquire(fresh(SAME_SLOT))));
         awaitReplication();
-        until(LIMIT, () -> ReplyValues.text(ask(replica, Command.CLIENT, "LIST"))
-                .contains("cmd=cluster"));
+        until(
+                LIMIT,
+                () -> ReplyValues.text(ask(replica, Command.CLIENT, "LIST")).contains("cmd=cluster"));
         Object unused = ask(master, Command.CLUSTER, "FORGET", ReplyValues.text(ask(replica, Command.CLUSTER, "MYID")));
 
         cluster.promoteReplicaOf(master);

@@ -52,9 +52,10 @@ class RedisCredentialsIT {
             return answer.orTimeout(2, TimeUnit.MINUTES).join();
         }))) {
             for (int request = 0; request < 2; request++) {
-                Eventually.until(TestRequests.ANSWER_WITHIN, () -> String.valueOf(
-                                failure(() -> locks.ping(Duration.ofMillis(200))))
-                        .contains("the credentials provider did not answer in time"));
+                Eventually.until(
+                        TestRequests.ANSWER_WITHIN,
+                        () -> String.valueOf(failure(() -> locks.ping(Duration.ofMillis(200))))
+                                .contains("the credentials provider did not answer in time"));
             }
             Eventually.until(TestRequests.ANSWER_WITHIN, () -> calls.get() > 0);
             assertThat(calls).hasValue(1);

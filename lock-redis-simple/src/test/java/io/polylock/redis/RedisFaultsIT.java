@@ -121,10 +121,12 @@ class RedisFaultsIT {
                 backend.feature(BatchRenewal.class).orElseThrow().renewAll(List.of(renewal, renewal));
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(BOUND.plus(GRACE));
-        assertThat(results).hasSize(2).allSatisfy(result -> assertThat(result)
-                .isInstanceOfSatisfying(
-                        RenewResult.Failed.class,
-                        failed -> assertThat(failed.failure().outcome()).isEqualTo(Outcome.UNKNOWN)));
+        assertThat(results)
+                .hasSize(2)
+                .allSatisfy(result -> assertThat(result)
+                        .isInstanceOfSatisfying(
+                                RenewResult.Failed.class,
+                                failed -> assertThat(failed.failure().outcome()).isEqualTo(Outcome.UNKNOWN)));
     }
 
     @Test

@@ -373,8 +373,9 @@ class RedisLockBackendIT {
         backend.renew(request);
         handOver(request, fresh(NAME));
 
-        assertThat(redis.keys("*")).hasSize(2).allSatisfy(key -> assertThat(redis.pttl(key))
-                .isPositive());
+        assertThat(redis.keys("*"))
+                .hasSize(2)
+                .allSatisfy(key -> assertThat(redis.pttl(key)).isPositive());
     }
 
     // hand-over
@@ -536,8 +537,9 @@ class RedisLockBackendIT {
         assertThat(Duration.ofMillis(Math.abs(first.clockMicros() / 1_000 - System.currentTimeMillis())))
                 .isLessThan(elapsed().plusSeconds(1));
         assertThat(node().join(fresh(NAME), Optional.empty()))
-                .isInstanceOfSatisfying(Acquisition.Contended.class, contended -> assertThat(contended.freeIn())
-                        .isPresent());
+                .isInstanceOfSatisfying(
+                        Acquisition.Contended.class,
+                        contended -> assertThat(contended.freeIn()).isPresent());
         assertThat(contended(backend.tryAcquire(fresh(NAME))).freeIn()).isPresent();
     }
 
@@ -712,8 +714,9 @@ class RedisLockBackendIT {
         assertThatThrownBy(() -> backend.tryAcquire(request)).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> backend.release(request)).isInstanceOf(IllegalStateException.class);
         assertThat(redis.exists(KEY)).as("the lock stays").isTrue();
-        opened.client().ifPresent(client -> assertThat(client.get(KEY))
-                .isEqualTo(request.owner().value()));
+        opened.client()
+                .ifPresent(client ->
+                        assertThat(client.get(KEY)).isEqualTo(request.owner().value()));
     }
 
     /** Fails unless this is what the time since the start of the test can have left of a TTL. Redis counts whole milliseconds. */

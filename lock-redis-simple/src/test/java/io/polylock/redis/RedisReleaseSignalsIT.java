@@ -221,6 +221,7 @@ class RedisReleaseSignalsIT {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void returnsTheReleasingBackendToTheListWithoutAnotherRequest() {
         LockRequest held = acquired(holder, TTL);
         watch(first, NAME, a);
@@ -576,8 +577,9 @@ class RedisReleaseSignalsIT {
             own.pause();
             long start = System.nanoTime();
 
-            LockBackendException failure =
-                    catchThrowableOfType(LockBackendException.class, () -> waiter.feature(ReleaseSignals.class)
+            LockBackendException failure = catchThrowableOfType(
+                    LockBackendException.class,
+                    () -> waiter.feature(ReleaseSignals.class)
                             .orElseThrow()
                             .watch(fresh(NAME).name(), a, Duration.ofMillis(300)));
 

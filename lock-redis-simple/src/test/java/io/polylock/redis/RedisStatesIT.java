@@ -213,8 +213,9 @@ class RedisStatesIT {
                 token(backend.tryAcquire(request));
                 backend.release(request);
             }
-            assertThat(warnings.messages()).hasSize(warned).allSatisfy(message -> assertThat(message)
-                    .contains(policy, "may delete locks"));
+            assertThat(warnings.messages())
+                    .hasSize(warned)
+                    .allSatisfy(message -> assertThat(message).contains(policy, "may delete locks"));
             user(redis, "blind", "on", ">x", "~*", "&*", "+@all", "-info");
             try (LockBackend blind = open(server.url().replace("//", "//blind:x@"))) {
                 token(blind.tryAcquire(fresh(NAME)));

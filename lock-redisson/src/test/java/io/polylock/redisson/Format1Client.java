@@ -16,8 +16,7 @@ record Format1Client(RedisClient redis) {
     static final String CHANNEL = "redisson_lock__channel:{orders/42}";
     static final String OWNER = "01234567-89ab-cdef-0123-456789abcdef:0";
 
-    private static final String RENEW =
-            """
+    private static final String RENEW = """
             local kind = redis.call('type', KEYS[1]).ok
             local function is_held_by(owner)
               return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
@@ -60,8 +59,7 @@ record Format1Client(RedisClient redis) {
             return promised(1)
             """;
 
-    private static final String RELEASE =
-            """
+    private static final String RELEASE = """
             local function signal(command, channel)
               return command == '' and 0 or redis.pcall(command, channel, '0')
             end
@@ -77,8 +75,7 @@ record Format1Client(RedisClient redis) {
             return type(heard) == 'table' and -2 or 1 + heard
             """;
 
-    private static final String ACQUIRE =
-            """
+    private static final String ACQUIRE = """
             local kind = redis.call('type', KEYS[1]).ok
             local function is_held_by(owner)
               return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1
@@ -149,8 +146,7 @@ record Format1Client(RedisClient redis) {
             return with_replicas(text(token))
             """;
 
-    private static final String REVOKE =
-            """
+    private static final String REVOKE = """
             local kind = redis.call('type', KEYS[1]).ok
             local function is_held_by(owner)
               return kind == 'hash' and redis.call('hexists', KEYS[1], owner) == 1

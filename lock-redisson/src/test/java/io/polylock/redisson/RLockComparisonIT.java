@@ -137,9 +137,11 @@ class RLockComparisonIT {
             for (int i = 0; i < 40; i++) {
                 on(threads.get(random.nextInt(2)), steps.get(random.nextInt(steps.size())));
                 for (ExecutorService thread : threads) {
-                    on(thread, () -> assertThat(heldLease().isPresent())
-                            .as("is inside")
-                            .isEqualTo(old.isHeldByCurrentThread()));
+                    on(
+                            thread,
+                            () -> assertThat(heldLease().isPresent())
+                                    .as("is inside")
+                                    .isEqualTo(old.isHeldByCurrentThread()));
                 }
                 assertThat(keys.remainTimeToLive(name))
                         .as("the TTL")

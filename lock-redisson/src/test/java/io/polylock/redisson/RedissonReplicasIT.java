@@ -112,8 +112,9 @@ class RedissonReplicasIT {
             try (RedisServer replica = RedisServer.start(copying)) {
                 sentinels.replica().kill();
                 replica.ask("REPLICAOF", master.host(), Integer.toString(master.port()));
-                Eventually.until(ANSWER_WITHIN, () -> replication()
-                        .matches("(?s).*connected_slaves:1.*state=" + state + ",offset=0,.*"));
+                Eventually.until(
+                        ANSWER_WITHIN,
+                        () -> replication().matches("(?s).*connected_slaves:1.*state=" + state + ",offset=0,.*"));
 
                 token(backend.tryAcquire(fresh("wanted")));
                 assertThat(backend.renew(held)).isEqualTo(Ownership.HELD);

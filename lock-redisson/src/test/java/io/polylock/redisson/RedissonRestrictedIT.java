@@ -49,11 +49,7 @@ class RedissonRestrictedIT {
             RedisServer replica =
                     RedisServer.start(options.withConfigLine("replicaof " + master.host() + " " + master.port()));
             master.awaitAcknowledgingReplicas();
-            return new Service(
-                    master,
-                    replica,
-                    Redisson.create(Config.fromYAML(
-                            """
+            return new Service(master, replica, Redisson.create(Config.fromYAML("""
                             slavesSyncTimeout: 1500
                             masterSlaveServersConfig:
                               username: locks
@@ -62,9 +58,8 @@ class RedissonRestrictedIT {
                               slaveAddresses: ["REPLICA"]
                               masterConnectionMinimumIdleSize: 1
                               slaveConnectionMinimumIdleSize: 1
-                            """
-                                    .replace("MASTER", address(master))
-                                    .replace("REPLICA", address(replica)))));
+                            """.replace("MASTER", address(master))
+                    .replace("REPLICA", address(replica)))));
         }
 
         @Override

@@ -140,9 +140,12 @@ class ReplicaAcknowledgementIT {
         assertThat(operator.info("commandstats")).contains("cmdstat_wait:calls=1,");
 
         replica.pause();
-        assertThat(renewal.renewAll(leases)).hasSize(2).allSatisfy(result -> assertThat(result)
-                .isInstanceOfSatisfying(RenewResult.Failed.class, failed -> assertThat(failed.failure())
-                        .hasMessageContaining("no replica of")));
+        assertThat(renewal.renewAll(leases))
+                .hasSize(2)
+                .allSatisfy(result -> assertThat(result)
+                        .isInstanceOfSatisfying(
+                                RenewResult.Failed.class,
+                                failed -> assertThat(failed.failure()).hasMessageContaining("no replica of")));
     }
 
     @Test

@@ -90,8 +90,8 @@ final class InterceptedBackend {
     }
 
     static <T> T proxy(Class<T> type, MethodHandler handler) {
-        return type.cast(
-                Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
                     try {
                         return handler.invoke(method, arguments == null ? new Object[0] : arguments);
                     } catch (InvocationTargetException e) {

@@ -103,8 +103,9 @@ class RedlockBackendTest {
                 () -> backend.renew(tooLong),
                 () -> handover.handOver(held.owner(), request().withTtl(tooLong.ttl())))) {
             assertThatThrownBy(each::run)
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
                     .hasMessageContaining("(maxTtl)");
         }
 
@@ -123,16 +124,18 @@ class RedlockBackendTest {
 
         List<RenewResult> results = batches.renewAll(List.of(tooLong, other));
 
-        assertThat(results.get(0)).isInstanceOfSatisfying(RenewResult.Failed.class, failed -> assertThat(
-                        failed.failure().outcome())
-                .isEqualTo(Outcome.REFUSED));
+        assertThat(results.get(0))
+                .isInstanceOfSatisfying(
+                        RenewResult.Failed.class,
+                        failed -> assertThat(failed.failure().outcome()).isEqualTo(Outcome.REFUSED));
         assertThat(results.get(1)).isEqualTo(new RenewResult.Answered(Ownership.HELD));
         assertThat(batches.renewAll(List.of(tooLong))).singleElement().isInstanceOf(RenewResult.Failed.class);
         for (MemoryStore store : stores) {
             assertThat(MemoryLockBackend.of(store).tryAcquire(request()))
-                    .isInstanceOfSatisfying(Acquisition.Contended.class, contended -> assertThat(
-                                    contended.freeIn().orElseThrow())
-                            .isLessThanOrEqualTo(held.ttl()));
+                    .isInstanceOfSatisfying(
+                            Acquisition.Contended.class,
+                            contended ->
+                                    assertThat(contended.freeIn().orElseThrow()).isLessThanOrEqualTo(held.ttl()));
         }
     }
 
@@ -320,8 +323,9 @@ class RedlockBackendTest {
                 MemoryLockBackend.of(stores.get(1)));
         try (RedlockBackend quorum = quorumOf(twice)) {
             assertThatThrownBy(() -> quorum.tryAcquire(request()))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
                     .hasMessageContaining("one store");
         }
         assertThat(MemoryLockBackend.of(stores.get(0)).tryAcquire(request()))

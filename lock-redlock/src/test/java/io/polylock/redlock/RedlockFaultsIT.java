@@ -296,8 +296,9 @@ class RedlockFaultsIT {
         quorum.server(1).pause();
         try (LockBackend twice = LockBackend.open(BackendUrl.parse(url))) {
             assertThatThrownBy(() -> twice.tryAcquire(request()))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
                     .hasMessageContaining("are one store");
         }
     }

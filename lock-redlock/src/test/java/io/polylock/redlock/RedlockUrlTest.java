@@ -55,8 +55,9 @@ class RedlockUrlTest {
         RedlockUrl url = parse(
                 "redlock:redis://a?prefix=x&pool=8;redis://b?prefix=x&pool=8;redis://c?prefix=x&pool=8;maxSkew=20");
 
-        assertThat(url.nodes()).hasSize(3).allSatisfy(node -> assertThat(node.options())
-                .isEqualTo(Map.of("prefix", "x", "pool", "8")));
+        assertThat(url.nodes())
+                .hasSize(3)
+                .allSatisfy(node -> assertThat(node.options()).isEqualTo(Map.of("prefix", "x", "pool", "8")));
     }
 
     @Test
@@ -68,10 +69,7 @@ class RedlockUrlTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     redlock:memory:a;memory:b                 | 1, 3, 5 or 7
                     redlock:memory:a;;memory:b                | empty
                     redlock:memory:a;memory:b;memory:c;ttl=5  | one of the options

@@ -50,9 +50,11 @@ class SecondConfirmationTest {
 
             Acquisition answer = backend.tryAcquire(request());
 
-            assertThat(answer).isInstanceOfSatisfying(Acquisition.Granted.class, granted -> assertThat(
-                            granted.fencingToken().orElseThrow())
-                    .isGreaterThan(largest));
+            assertThat(answer)
+                    .isInstanceOfSatisfying(
+                            Acquisition.Granted.class,
+                            granted -> assertThat(granted.fencingToken().orElseThrow())
+                                    .isGreaterThan(largest));
         }
     }
 

@@ -230,8 +230,9 @@ class SlowNodesTest {
     @Test
     void theLostReleaseOfAFailedAttemptIsNotRepeatedAfterItsOwnerHasAskedAgain() throws Exception {
         LockRequest other = VirtualQuorum.request("job");
-        IntStream.of(0, 1).forEach(node -> assertThat(quorum.node(node).tryAcquire(other))
-                .isInstanceOf(Acquisition.Granted.class));
+        IntStream.of(0, 1)
+                .forEach(node ->
+                        assertThat(quorum.node(node).tryAcquire(other)).isInstanceOf(Acquisition.Granted.class));
         quorum.delay(2, VirtualQuorum.NEVER, "release");
         LockRequest request = VirtualQuorum.request("job");
         assertThat(quorum.run(() -> client.tryAcquire(request))).isInstanceOf(Acquisition.Contended.class);

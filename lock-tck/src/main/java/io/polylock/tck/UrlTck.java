@@ -30,6 +30,7 @@ public abstract class UrlTck extends LockBackendTck {
     /** A port of this machine on which no server listens. */
     private static final int CLOSED_PORT = 1;
 
+    @SuppressWarnings("this-escape") // the lambdas run only in a rule
     private final FaultInjector proxy = FaultProxy.faults(
             () -> FaultProxy.to(address().host(), address().port()),
             port -> open(address().urlAt(port)));
@@ -98,9 +99,10 @@ public abstract class UrlTck extends LockBackendTck {
     }
 
     private StoreAddress address() {
-        return StoreAddress.in(storeUrl()).orElseThrow(() -> (scheme().startsWith("mongodb")
-                        ? HarnessCapability.DIRECT_MONGODB
-                        : HarnessCapability.SINGLE_SERVER)
-                .notOffered());
+        return StoreAddress.in(storeUrl())
+                .orElseThrow(() -> (scheme().startsWith("mongodb")
+                                ? HarnessCapability.DIRECT_MONGODB
+                                : HarnessCapability.SINGLE_SERVER)
+                        .notOffered());
     }
 }

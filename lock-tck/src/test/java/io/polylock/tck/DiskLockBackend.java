@@ -102,13 +102,12 @@ final class DiskLockBackend implements LockBackend {
     private Acquisition grant(FileChannel file, LockRequest request, Entry before) throws IOException {
         long now = nowMicros();
         boolean again = before.isHeld(now) && before.owner.equals(owner(request));
-        long next =
-                switch (defect) {
-                    case TOKENS_FROM_ONE -> 1;
-                    case LOCAL_TOKENS -> now + zoneOffsetMicros();
-                    case CLIENT_TOKENS -> wallMicros();
-                    default -> Math.max(before.token + 1, now);
-                };
+        long next = switch (defect) {
+            case TOKENS_FROM_ONE -> 1;
+            case LOCAL_TOKENS -> now + zoneOffsetMicros();
+            case CLIENT_TOKENS -> wallMicros();
+            default -> Math.max(before.token + 1, now);
+        };
         long token = again ? before.token : next;
         long end = end(request, nowMicros(DiskDefect.CLIENT_GRANTS));
         write(file, new Entry(owner(request), ProcessHandle.current().pid(), end, token));

@@ -236,7 +236,7 @@ final class FaultMutants {
                                         }
                                     }
 
-                                    /** The simulated client subscribes again at once, and a real one needs some time. */
+                                    // The simulated client subscribes again at once, and a real one needs some time.
                                     @Override
                                     public void gap() {
                                         deafUntilNanos = store.clock.nanoTime()

@@ -63,9 +63,10 @@ class RuleTagsTest {
                         .build());
 
         assertThat(USED).containsOnlyKeys(KitTests.all().map(KitTests::rule).toList());
-        assertThat(new TreeMap<>(DECLARED)).allSatisfy((rule, tags) -> assertThat(tags)
-                .as("the tags of " + rule)
-                .filteredOn(Set.of(BACKEND, MANAGER, PROCESS)::contains)
-                .containsExactly(USED.get(rule)));
+        assertThat(new TreeMap<>(DECLARED))
+                .allSatisfy((rule, tags) -> assertThat(tags)
+                        .as("the tags of " + rule)
+                        .filteredOn(Set.of(BACKEND, MANAGER, PROCESS)::contains)
+                        .containsExactly(USED.get(rule)));
     }
 }

@@ -103,8 +103,10 @@ final class SimulatedClient implements LockBackend {
 
         @Override
         public Acquisition handOver(OwnerToken giver, LockRequest heir) {
-            return send(SimulatedStore.RequestKind.ACQUIRE, heir, () -> of(Handover.class)
-                    .handOver(giver, heir));
+            return send(
+                    SimulatedStore.RequestKind.ACQUIRE,
+                    heir,
+                    () -> of(Handover.class).handOver(giver, heir));
         }
 
         /** Sends one request for all leases, and renews each of them independently. */
@@ -149,8 +151,11 @@ final class SimulatedClient implements LockBackend {
 
         @Override
         public Optional<Holder> inspect(LockName name, Duration answerWithin) {
-            return send(SimulatedStore.RequestKind.READ, name, answerWithin, () -> of(Inspection.class)
-                    .inspect(name, answerWithin));
+            return send(
+                    SimulatedStore.RequestKind.READ,
+                    name,
+                    answerWithin,
+                    () -> of(Inspection.class).inspect(name, answerWithin));
         }
 
         @Override
@@ -160,20 +165,27 @@ final class SimulatedClient implements LockBackend {
 
         @Override
         public Optional<Holder> revoke(LockName name, Duration answerWithin) {
-            return send(SimulatedStore.RequestKind.CHANGE, name, answerWithin, () -> of(Inspection.class)
-                    .revoke(name, answerWithin));
+            return send(
+                    SimulatedStore.RequestKind.CHANGE,
+                    name,
+                    answerWithin,
+                    () -> of(Inspection.class).revoke(name, answerWithin));
         }
 
         @Override
         public Vote.Join join(LockRequest request, Optional<OwnerToken> giver) {
-            return send(SimulatedStore.RequestKind.ACQUIRE, request, () -> of(QuorumMember.class)
-                    .join(request, giver));
+            return send(
+                    SimulatedStore.RequestKind.ACQUIRE,
+                    request,
+                    () -> of(QuorumMember.class).join(request, giver));
         }
 
         @Override
         public Vote.Confirmation confirm(LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return send(SimulatedStore.RequestKind.CHANGE, request, () -> of(QuorumMember.class)
-                    .confirm(request, incarnation, token, maxSkew));
+            return send(
+                    SimulatedStore.RequestKind.CHANGE,
+                    request,
+                    () -> of(QuorumMember.class).confirm(request, incarnation, token, maxSkew));
         }
 
         @Override
@@ -212,24 +224,30 @@ final class SimulatedClient implements LockBackend {
 
         @Override
         public CompletionStage<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
-            return submit(SimulatedStore.RequestKind.ACQUIRE, request, () -> of(QuorumMember.class)
-                    .join(request, giver));
+            return submit(
+                    SimulatedStore.RequestKind.ACQUIRE,
+                    request,
+                    () -> of(QuorumMember.class).join(request, giver));
         }
 
         @Override
         public CompletionStage<Vote.Confirmation> confirm(
                 LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return submit(SimulatedStore.RequestKind.CHANGE, request, () -> of(QuorumMember.class)
-                    .confirm(request, incarnation, token, maxSkew));
+            return submit(
+                    SimulatedStore.RequestKind.CHANGE,
+                    request,
+                    () -> of(QuorumMember.class).confirm(request, incarnation, token, maxSkew));
         }
 
         @Override
         public CompletionStage<Optional<String>> exchangeSettings(
                 String settings, Duration ttl, Duration answerWithin) {
-            return connection.submit(answerWithin, () -> of(AsyncQuorumMember.class)
-                    .exchangeSettings(settings, ttl, answerWithin)
-                    .toCompletableFuture()
-                    .join());
+            return connection.submit(
+                    answerWithin,
+                    () -> of(AsyncQuorumMember.class)
+                            .exchangeSettings(settings, ttl, answerWithin)
+                            .toCompletableFuture()
+                            .join());
         }
 
         private <T> CompletionStage<T> submit(
@@ -261,21 +279,27 @@ final class SimulatedClient implements LockBackend {
 
         @Override
         public Pending<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
-            return start(SimulatedStore.RequestKind.ACQUIRE, heir, () -> of(Handover.class)
-                    .handOver(giver, heir));
+            return start(
+                    SimulatedStore.RequestKind.ACQUIRE,
+                    heir,
+                    () -> of(Handover.class).handOver(giver, heir));
         }
 
         @Override
         public Pending<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
-            return start(SimulatedStore.RequestKind.ACQUIRE, request, () -> of(QuorumMember.class)
-                    .join(request, giver));
+            return start(
+                    SimulatedStore.RequestKind.ACQUIRE,
+                    request,
+                    () -> of(QuorumMember.class).join(request, giver));
         }
 
         @Override
         public Pending<Vote.Confirmation> confirm(
                 LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return start(SimulatedStore.RequestKind.CHANGE, request, () -> of(QuorumMember.class)
-                    .confirm(request, incarnation, token, maxSkew));
+            return start(
+                    SimulatedStore.RequestKind.CHANGE,
+                    request,
+                    () -> of(QuorumMember.class).confirm(request, incarnation, token, maxSkew));
         }
 
         private <T> Pending<T> start(SimulatedStore.RequestKind kind, LockRequest request, Supplier<T> operation) {

@@ -225,9 +225,11 @@ final class SimulatedStore implements FaultInjector {
     @Override
     public List<Intervention> foreignValues() {
         return List.of(
-                new Intervention("a value without an expiry", name -> StoreImage.of(memory)
-                        .withOwner(name, OwnerToken.random())
-                        .restore(memory)),
+                new Intervention(
+                        "a value without an expiry",
+                        name -> StoreImage.of(memory)
+                                .withOwner(name, OwnerToken.random())
+                                .restore(memory)),
                 new Intervention("a value of another type", unusable::add));
     }
 

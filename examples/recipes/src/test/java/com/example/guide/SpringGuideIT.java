@@ -223,9 +223,12 @@ class SpringGuideIT {
     @Test
     void aReactiveMethodGetsItsLeaseOrTheExceptionOfTheApplication() throws InterruptedException {
         assertThat(bank.statement(1).block()).isEqualTo("written under statements/1");
-        locks.lock("statements/2").run(Duration.ZERO, lease -> assertThatIllegalStateException()
-                .isThrownBy(bank.statement(2)::block)
-                .withMessage("statement is busy"));
+        locks.lock("statements/2")
+                .run(
+                        Duration.ZERO,
+                        lease -> assertThatIllegalStateException()
+                                .isThrownBy(bank.statement(2)::block)
+                                .withMessage("statement is busy"));
     }
 
     @Test

@@ -132,9 +132,10 @@ class MigratingIT {
         try (var application = SpringApplication.run(Names.class, "--polylock.url=memory:names")) {
             Names names = application.getBean(Names.class);
 
-            assertThat(List.<Object>of(List.of(1, 2), Size.LARGE)).allSatisfy(id -> assertThat(names.asInTheManual(id))
-                    .isEqualTo("stock:" + id)
-                    .isNotEqualTo(names.withoutToString(id)));
+            assertThat(List.<Object>of(List.of(1, 2), Size.LARGE))
+                    .allSatisfy(id -> assertThat(names.asInTheManual(id))
+                            .isEqualTo("stock:" + id)
+                            .isNotEqualTo(names.withoutToString(id)));
         }
     }
 
@@ -244,8 +245,10 @@ class MigratingIT {
 
             both.change(1, () -> assertThatCode(() -> both.change(1, () -> {})).doesNotThrowAnyException());
             Deployment.assertSharesTheLock("JdbcLockRegistry, first step", instanceOn(registryOn(pool)), both);
-            Deployment.assertSharesTheLock("JdbcLockRegistry, second step", both, (id, work) -> last.lock("stock:" + id)
-                    .run(WAIT, lease -> work.run()));
+            Deployment.assertSharesTheLock(
+                    "JdbcLockRegistry, second step",
+                    both,
+                    (id, work) -> last.lock("stock:" + id).run(WAIT, lease -> work.run()));
         }
     }
 

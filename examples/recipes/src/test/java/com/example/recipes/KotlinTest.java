@@ -62,9 +62,7 @@ class KotlinTest {
     @Test
     void callAndRunNeedNoTypeArguments(@TempDir Path directory) throws Exception {
         Path source = directory.resolve("Call.kt");
-        Files.writeString(
-                source,
-                """
+        Files.writeString(source, """
                 import io.polylock.DistributedLock
                 import java.time.Duration
 
@@ -88,8 +86,10 @@ class KotlinTest {
         int completed = recipes.cancelAtRandomMoments(locks, coroutines);
 
         assertThat(completed).isBetween(1, coroutines - 1);
-        Eventually.until(LIMIT, () -> IntStream.range(0, 10)
-                .noneMatch(job -> locks.holder("jobs/" + job).isPresent()));
+        Eventually.until(
+                LIMIT,
+                () -> IntStream.range(0, 10)
+                        .noneMatch(job -> locks.holder("jobs/" + job).isPresent()));
     }
 
     @TestFactory

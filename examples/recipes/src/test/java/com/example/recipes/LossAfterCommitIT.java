@@ -87,10 +87,12 @@ class LossAfterCommitIT {
 
     @Test
     void withoutTheRecipeTheClientGetsAnErrorForAPaymentThatWasMade() {
-        assertThat(accounts.failureAfterLoss(CommitFaults.Moment.AFTER, () -> locks.lock("orders/43")
-                        .run(
-                                Duration.ofSeconds(30),
-                                lease -> transaction.executeWithoutResult(status -> charge(43, 100)))))
+        assertThat(accounts.failureAfterLoss(
+                        CommitFaults.Moment.AFTER,
+                        () -> locks.lock("orders/43")
+                                .run(
+                                        Duration.ofSeconds(30),
+                                        lease -> transaction.executeWithoutResult(status -> charge(43, 100)))))
                 .containsInstanceOf(LeaseLostException.class);
 
         assertThat(findReceipt(43)).isPresent();

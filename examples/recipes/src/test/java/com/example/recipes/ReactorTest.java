@@ -59,9 +59,11 @@ class ReactorTest {
     void cancellingWhileTheWorkRunsCancelsTheWorkAndFreesTheLock() throws Exception {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch cancelled = new CountDownLatch(1);
-        Disposable subscription = underLock(lock, lease -> Mono.never()
-                        .doOnSubscribe(work -> started.countDown())
-                        .doOnCancel(cancelled::countDown))
+        Disposable subscription = underLock(
+                        lock,
+                        lease -> Mono.never()
+                                .doOnSubscribe(work -> started.countDown())
+                                .doOnCancel(cancelled::countDown))
                 .subscribe();
         assertThat(started.await(30, TimeUnit.SECONDS)).isTrue();
 

@@ -23,12 +23,10 @@ class NightlyBalances {
     @Scheduled(cron = "${nightly.cron}")
     @SchedulerLock(name = "nightly-balances")
     public void store() {
-        int accounts = database.sql(
-                        """
+        int accounts = database.sql("""
                         INSERT INTO nightly_balances (day, account, balance)
                         SELECT current_date, id, balance FROM accounts
-                        ON CONFLICT DO NOTHING""")
-                .update();
+                        ON CONFLICT DO NOTHING""").update();
         LOG.info("Stored the balances of {} accounts", accounts);
     }
 }

@@ -104,8 +104,7 @@ final class BankDatabase implements AutoCloseable {
 
     /** The cents by which the balances differ from the stored transfers. With transfers of one cent, each is a lost update. */
     long lostUpdates(List<Long> accounts) {
-        return client.sql(
-                        """
+        return client.sql("""
                         SELECT sum(abs(balance - :opening
                             + (SELECT coalesce(sum(amount), 0) FROM transfers WHERE payer = accounts.id)
                             - (SELECT coalesce(sum(amount), 0) FROM transfers WHERE payee = accounts.id)))

@@ -47,8 +47,7 @@ final class Calls {
     /** Sends a transfer once. The result is the status of the answer. */
     CompletableFuture<Integer> send(ServiceProcess process, String path, Transfer transfer) {
         String json = """
-                {"id": "%s", "payer": %s, "payee": %s, "amount": %s}"""
-                .formatted(transfer.id(), transfer.payer(), transfer.payee(), transfer.amount());
+                {"id": "%s", "payer": %s, "payee": %s, "amount": %s}""".formatted(transfer.id(), transfer.payer(), transfer.payee(), transfer.amount());
         return process.post(path, json).thenApply(response -> {
             answers.add(new Answer(transfer.id(), Outcome.of(response.statusCode())));
             return response.statusCode();

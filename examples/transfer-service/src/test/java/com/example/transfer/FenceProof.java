@@ -36,8 +36,9 @@ record FenceProof(String name, Supplier<BankDatabase> databases) {
         assertThat(run.lostUpdates()).isZero();
         assertThat(run.surplus()).isZero();
         // Only the paused holder can know that it has lost its locks.
-        assertThat(run.faults()).allSatisfy((fault, result) -> assertThat(result.lateStatus())
-                .isIn(fault == Fault.PAUSE ? List.of(409, 500) : List.of(409)));
+        assertThat(run.faults())
+                .allSatisfy((fault, result) ->
+                        assertThat(result.lateStatus()).isIn(fault == Fault.PAUSE ? List.of(409, 500) : List.of(409)));
     }
 
     private Run run(String fence) throws InterruptedException {

@@ -281,8 +281,7 @@ class TransferServiceIT {
     /** A new transfer of one cent. */
     private static String transfer(long payer, long payee) {
         return """
-                {"id": "%s", "payer": %d, "payee": %d, "amount": 1}"""
-                .formatted(UUID.randomUUID(), payer, payee);
+                {"id": "%s", "payer": %d, "payee": %d, "amount": 1}""".formatted(UUID.randomUUID(), payer, payee);
     }
 
     /** The balance, as the process says that was started last. */

@@ -168,6 +168,7 @@ class EarlyReleaseTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("finishedResults")
+    @SuppressWarnings("ReferenceEquality")
     void aFinishedResultIsReturnedAsItIs(Object result) {
         assertThat(orders.add(1, result) == result).isTrue();
     }

@@ -60,9 +60,11 @@ class FenceAbortIT {
                     int account = tests.size();
                     var run = CompletableFuture.runAsync(
                             () -> AbortedHolder.check(url(form), account, way, hang), threads);
-                    tests.add(dynamicTest(form + " " + way + " " + hang, () -> assertThat(run)
-                            .as(form + " " + way + " " + hang)
-                            .succeedsWithin(Duration.ofMinutes(3))));
+                    tests.add(dynamicTest(
+                            form + " " + way + " " + hang,
+                            () -> assertThat(run)
+                                    .as(form + " " + way + " " + hang)
+                                    .succeedsWithin(Duration.ofMinutes(3))));
                 }
             }
         }

@@ -75,9 +75,11 @@ class LockedModeStartTest {
 
     @Test
     void aStoreWithoutReadLeasesPreventsTheStart() {
-        withoutReadLeases.withBean(Reading.class).run(context -> assertThat(context.getStartupFailure())
-                .isInstanceOf(InvalidSetupException.class)
-                .hasMessageContainingAll("Reading.read", "has no read leases", "remove mode = READ"));
+        withoutReadLeases
+                .withBean(Reading.class)
+                .run(context -> assertThat(context.getStartupFailure())
+                        .isInstanceOf(InvalidSetupException.class)
+                        .hasMessageContainingAll("Reading.read", "has no read leases", "remove mode = READ"));
     }
 
     @Test

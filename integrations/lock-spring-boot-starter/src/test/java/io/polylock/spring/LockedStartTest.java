@@ -380,8 +380,9 @@ public class LockedStartTest {
 
     @Test
     void worksWithoutTheAutoConfigurationOfProxies() {
-        runner.withBean(Job.class).withPropertyValues("spring.aop.auto=false").run(context -> assertThat(
-                        context.getBean(Job.class).getClass())
-                .isNotEqualTo(Job.class));
+        runner.withBean(Job.class)
+                .withPropertyValues("spring.aop.auto=false")
+                .run(context ->
+                        assertThat(context.getBean(Job.class).getClass()).isNotEqualTo(Job.class));
     }
 }

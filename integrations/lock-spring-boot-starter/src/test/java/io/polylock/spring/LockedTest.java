@@ -278,9 +278,10 @@ class LockedTest {
                 () -> shop.byPart(new Shop.Prefix()),
                 () -> shop.byHash(new Object()),
                 () -> shop.byHash(IfLocked.SKIP));
-        assertThat(calls).allSatisfy(call -> assertThatIllegalArgumentException()
-                .isThrownBy(call::run)
-                .withMessageContaining("identity hash"));
+        assertThat(calls)
+                .allSatisfy(call -> assertThatIllegalArgumentException()
+                        .isThrownBy(call::run)
+                        .withMessageContaining("identity hash"));
     }
 
     @Test

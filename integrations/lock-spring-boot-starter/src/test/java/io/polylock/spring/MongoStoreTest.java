@@ -362,8 +362,10 @@ class MongoStoreTest {
 
         assertLocksIn("polylock", withSpringData(url).withConfiguration(MongoOfBoot.REACTIVE));
 
-        Eventually.until(Duration.ofSeconds(30), () -> Thread.getAllStackTraces().keySet().stream()
-                .allMatch(thread -> thread.isDaemon() || before.contains(thread)));
+        Eventually.until(
+                Duration.ofSeconds(30),
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .allMatch(thread -> thread.isDaemon() || before.contains(thread)));
     }
 
     /** Returns the document of a held lock. */

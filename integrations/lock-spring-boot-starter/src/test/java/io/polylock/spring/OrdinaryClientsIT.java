@@ -50,18 +50,24 @@ class OrdinaryClientsIT {
                         STARTER.withBean(
                                 LettuceConnectionFactory.class,
                                 () -> new LettuceConnectionFactory(master.host(), master.port()))),
-                Named.of("Redisson", redisson(config -> config.useSingleServer()
-                        .setAddress(master.url())
-                        .setDatabase(2))),
-                Named.of("lazy Redisson", redisson(config -> config.setLazyInitialization(true)
-                        .useSingleServer()
-                        .setAddress(master.url()))),
-                Named.of("Redisson without connections to replicas", redisson(config -> config.useSentinelServers()
-                        .setMasterName(RedisSentinels.SERVICE)
-                        .addSentinelAddress(sentinels)
-                        .setReadMode(ReadMode.MASTER)
-                        .setSlaveConnectionMinimumIdleSize(0)
-                        .setSlaveConnectionPoolSize(0))));
+                Named.of(
+                        "Redisson",
+                        redisson(config -> config.useSingleServer()
+                                .setAddress(master.url())
+                                .setDatabase(2))),
+                Named.of(
+                        "lazy Redisson",
+                        redisson(config -> config.setLazyInitialization(true)
+                                .useSingleServer()
+                                .setAddress(master.url()))),
+                Named.of(
+                        "Redisson without connections to replicas",
+                        redisson(config -> config.useSentinelServers()
+                                .setMasterName(RedisSentinels.SERVICE)
+                                .addSentinelAddress(sentinels)
+                                .setReadMode(ReadMode.MASTER)
+                                .setSlaveConnectionMinimumIdleSize(0)
+                                .setSlaveConnectionPoolSize(0))));
     }
 
     @ParameterizedTest

@@ -207,13 +207,15 @@ class ReactiveCallTest {
     @Test
     void waitingDoesNotBlockAnEventLoop() throws Exception {
         List<CompletableFuture<String>> results = manager.lock("o/loop")
-                .call(PATIENCE, other -> Mono.fromSupplier(() -> List.of(
-                                orders.future("loop"),
-                                orders.one("loop", ReactiveLease.get().map(Lease::lockName))
-                                        .toFuture()))
-                        .subscribeOn(Schedulers.single())
-                        .blockOptional(PATIENCE)
-                        .orElseThrow());
+                .call(
+                        PATIENCE,
+                        other -> Mono.fromSupplier(() -> List.of(
+                                        orders.future("loop"),
+                                        orders.one("loop", ReactiveLease.get().map(Lease::lockName))
+                                                .toFuture()))
+                                .subscribeOn(Schedulers.single())
+                                .blockOptional(PATIENCE)
+                                .orElseThrow());
 
         assertThat(results)
                 .allSatisfy(

@@ -141,8 +141,9 @@ class RetryTest {
                             .hasSize(2);
                 });
         assertThat(log).doesNotContain("The retry of");
-        runner.withUserConfiguration(asUsual).withBean(Reports.class).run(context -> assertThat(context)
-                .hasNotFailed());
+        runner.withUserConfiguration(asUsual)
+                .withBean(Reports.class)
+                .run(context -> assertThat(context).hasNotFailed());
         assertThat(log.getAll()).containsOnlyOnce("The retry of").contains("Reports.retried runs inside");
     }
 
@@ -194,12 +195,13 @@ class RetryTest {
     void aRetryThatSucceedsInTheTransactionOfItsCallerKeepsTheMinimumHold() {
         runner.withUserConfiguration(AdvisedOrder.class).withBean(Reports.class).run(context -> {
             AtomicInteger runs = new AtomicInteger();
-            transaction().executeWithoutResult(status -> context.getBean(Reports.class)
-                    .retried(() -> {
-                        if (runs.incrementAndGet() == 1) {
-                            throw new IllegalStateException(FAILURE);
-                        }
-                    }));
+            transaction()
+                    .executeWithoutResult(status -> context.getBean(Reports.class)
+                            .retried(() -> {
+                                if (runs.incrementAndGet() == 1) {
+                                    throw new IllegalStateException(FAILURE);
+                                }
+                            }));
             assertThat(runs).hasValue(2);
             assertThat(context.getBean(LockManager.class).holder("retried")).isPresent();
         });

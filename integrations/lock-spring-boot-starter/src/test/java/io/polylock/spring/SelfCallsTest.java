@@ -139,8 +139,9 @@ class SelfCallsTest {
 
     @Test
     void warnsOnceOfEachCallerWithoutTheLock(CapturedOutput log) {
-        runner.withBean("first", Wrong.class).withBean("second", Wrong.class).run(context -> assertThat(context)
-                .hasNotFailed());
+        runner.withBean("first", Wrong.class)
+                .withBean("second", Wrong.class)
+                .run(context -> assertThat(context).hasNotFailed());
 
         assertThat(pairs(log))
                 .containsExactlyInAnyOrder(
@@ -309,8 +310,9 @@ class SelfCallsTest {
 
     @Test
     void findsCallersInSupertypesAndPlainConfigurations(CapturedOutput log) {
-        runner.withBean(Handler.class).withUserConfiguration(PlainBeans.class).run(context -> assertThat(context)
-                .hasNotFailed());
+        runner.withBean(Handler.class)
+                .withUserConfiguration(PlainBeans.class)
+                .run(context -> assertThat(context).hasNotFailed());
 
         assertThat(pairs(log))
                 .containsExactlyInAnyOrder(

@@ -126,10 +126,12 @@ class SpringBoot4CacheIT {
                     assertKeepsTheLock(context, shop -> shop.blocking(() -> cache.put("a", 1)));
                     assertKeepsTheLock(context, shop -> shop.blocking(() -> cache.evict("a")));
                     assertKeepsTheLock(context, shop -> shop.blocking(cache::clear));
-                    assertKeepsTheLock(context, shop -> shop.reactive(() -> cache.put("a", 1))
-                            .block(LIMIT));
-                    assertKeepsTheLock(context, shop -> shop.future(() -> cache.put("a", 1))
-                            .join());
+                    assertKeepsTheLock(
+                            context,
+                            shop -> shop.reactive(() -> cache.put("a", 1)).block(LIMIT));
+                    assertKeepsTheLock(
+                            context,
+                            shop -> shop.future(() -> cache.put("a", 1)).join());
                 });
     }
 

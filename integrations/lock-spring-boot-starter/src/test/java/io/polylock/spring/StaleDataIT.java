@@ -225,7 +225,7 @@ class StaleDataIT {
                                     .getSingleResult());
         }
         return Map.of(
-                "JdbcTemplate", () -> new JdbcTemplate(pool).queryForObject(QUERY, Long.class),
+                "JdbcTemplate", () -> Objects.requireNonNull(new JdbcTemplate(pool).queryForObject(QUERY, Long.class)),
                 "MyBatis", context.getBean(SqlSessionTemplate.class).getMapper(SupplyMapper.class)::amount,
                 "jOOQ",
                         () -> DSL.using(new TransactionAwareDataSourceProxy(pool), SQLDialect.DEFAULT)

@@ -59,12 +59,13 @@ class StoreSelectionTest {
 
     @Test
     void usesTheOnlyDataSource() {
-        runner.withBean(DataSource.class, DriverManagerDataSource::new).run(context -> assertThat(context)
-                .hasNotFailed()
-                .hasSingleBean(LockManager.class)
-                .getBean(LockStore.class)
-                .extracting(LockStore::description)
-                .isEqualTo("the DataSource with lock-jdbc"));
+        runner.withBean(DataSource.class, DriverManagerDataSource::new)
+                .run(context -> assertThat(context)
+                        .hasNotFailed()
+                        .hasSingleBean(LockManager.class)
+                        .getBean(LockStore.class)
+                        .extracting(LockStore::description)
+                        .isEqualTo("the DataSource with lock-jdbc"));
     }
 
     @Test

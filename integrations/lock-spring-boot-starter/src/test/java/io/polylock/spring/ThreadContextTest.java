@@ -167,13 +167,16 @@ class ThreadContextTest {
 
     @Test
     void aFutureThatIsCompleteWhenTheMethodReturns() {
-        compare(List.of("caller", "caller"), (bean, seen) -> on("caller", () -> {
-                    Thread caller = Thread.currentThread();
-                    return bean.future(() -> CompletableFuture.completedFuture(seen.now()))
-                            .thenApply(seen::after)
-                            .thenRun(() -> assertThat(Thread.currentThread()).isSameAs(caller));
-                })
-                .join());
+        compare(
+                List.of("caller", "caller"),
+                (bean, seen) -> on("caller", () -> {
+                            Thread caller = Thread.currentThread();
+                            return bean.future(() -> CompletableFuture.completedFuture(seen.now()))
+                                    .thenApply(seen::after)
+                                    .thenRun(() ->
+                                            assertThat(Thread.currentThread()).isSameAs(caller));
+                        })
+                        .join());
     }
 
     @Test
@@ -202,8 +205,9 @@ class ThreadContextTest {
     void anAsyncMethodWithATaskDecorator() {
         compare(List.of("task", "task"), (bean, seen) -> {
             CompletableFuture<String> attached = new CompletableFuture<>();
-            CompletableFuture<?> stage =
-                    on("caller", () -> bean.async(() -> CompletableFuture.completedFuture(seen.after(attached.join())))
+            CompletableFuture<?> stage = on(
+                    "caller",
+                    () -> bean.async(() -> CompletableFuture.completedFuture(seen.after(attached.join())))
                             .thenApply(seen::after));
             attached.complete("done");
             stage.join();
@@ -215,9 +219,11 @@ class ThreadContextTest {
         Plain other = application.getBean("plain", Plain.class);
         compare(List.of("task", "task"), (bean, seen) -> {
             CompletableFuture<String> attached = new CompletableFuture<>();
-            CompletableFuture<?> stage = on("caller", () -> bean.future(
-                            () -> other.async(() -> CompletableFuture.completedFuture(seen.after(attached.join()))))
-                    .thenApply(seen::after));
+            CompletableFuture<?> stage = on(
+                    "caller",
+                    () -> bean.future(() ->
+                                    other.async(() -> CompletableFuture.completedFuture(seen.after(attached.join()))))
+                            .thenApply(seen::after));
             attached.complete("done");
             stage.join();
         });
@@ -225,10 +231,11 @@ class ThreadContextTest {
 
     @Test
     void aFutureMethodThatAnEventLoopCalls() {
-        compare(List.of("loop", "loop"), (bean, seen) -> onEventLoop(
-                        () -> bean.future(() -> CompletableFuture.completedFuture(seen.now()))
+        compare(
+                List.of("loop", "loop"),
+                (bean, seen) -> onEventLoop(() -> bean.future(() -> CompletableFuture.completedFuture(seen.now()))
                                 .thenApply(seen::after))
-                .join());
+                        .join());
     }
 
     @Test
@@ -262,21 +269,24 @@ class ThreadContextTest {
                     "caller",
                     () -> bean.flux(
                             () -> seen.after(Flux.just("first").concatWith(Mono.error(new IllegalStateException())))));
-            on("subscriber", () -> flux.map(seen::after)
-                            .onErrorResume(failure -> Mono.just(seen.now()))
-                            .then()
-                            .toFuture())
+            on(
+                            "subscriber",
+                            () -> flux.map(seen::after)
+                                    .onErrorResume(failure -> Mono.just(seen.now()))
+                                    .then()
+                                    .toFuture())
                     .join();
         });
     }
 
     @Test
     void theContextOfReactor() {
-        compare(List.of("subscriber"), (bean, seen) -> bean.mono(
-                        () -> Mono.deferContextual(context -> Mono.just(context.<String>get(KEY))))
-                .doOnNext(seen.contexts::add)
-                .contextWrite(Context.of(KEY, "subscriber"))
-                .block(PATIENCE));
+        compare(
+                List.of("subscriber"),
+                (bean, seen) -> bean.mono(() -> Mono.deferContextual(context -> Mono.just(context.<String>get(KEY))))
+                        .doOnNext(seen.contexts::add)
+                        .contextWrite(Context.of(KEY, "subscriber"))
+                        .block(PATIENCE));
     }
 
     @Test
@@ -287,10 +297,12 @@ class ThreadContextTest {
         application.getBean(LockManager.class).lock("taken").run(PATIENCE, lease -> {
             for (Flux<String> call :
                     List.of(bean.skipped().flux(), bean.timedOut(), bean.lost().flux())) {
-                on("subscriber", () -> call.doOnTerminate(seen::now)
-                                .onErrorComplete()
-                                .then()
-                                .toFuture())
+                on(
+                                "subscriber",
+                                () -> call.doOnTerminate(seen::now)
+                                        .onErrorComplete()
+                                        .then()
+                                        .toFuture())
                         .join();
             }
         });

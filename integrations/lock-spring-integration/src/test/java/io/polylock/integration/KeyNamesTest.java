@@ -24,7 +24,7 @@ class KeyNamesTest {
 
     private final PolylockLockRegistry registry = new PolylockLockRegistry(manager);
 
-    private record Order(Object customer) {}
+    record Order(Object customer) {}
 
     /** Has no {@code toString}, but the same text in all processes. */
     private static final class OnlyOrder {

@@ -90,8 +90,9 @@ class PolylockLockRegistryIT {
 
             registry.executeLocked("scheduled", () -> {
                 Object end = REDIS.ask("PEXPIRETIME", "lock:scheduled");
-                Eventually.until(PATIENCE, () -> !REDIS.ask("PEXPIRETIME", "lock:scheduled")
-                        .equals(end));
+                Eventually.until(
+                        PATIENCE,
+                        () -> !REDIS.ask("PEXPIRETIME", "lock:scheduled").equals(end));
                 assertThat(second.holder("scheduled")).isPresent();
             });
         }
@@ -223,8 +224,9 @@ class PolylockLockRegistryIT {
                 .toList();
 
         assertThat(instances).allSatisfy(instance -> assertThat(instance).succeedsWithin(PATIENCE));
-        assertThat(batches.clear()).hasSize(40).allMatch(batch -> batch.getPayload()
-                .equals(5));
+        assertThat(batches.clear())
+                .hasSize(40)
+                .allMatch(batch -> batch.getPayload().equals(5));
     }
 
     @Test

@@ -56,8 +56,11 @@ public final class Calls {
             return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
         };
         // Closing the manager need not end this call, because each of its requests has a timeout.
-        return call(name, () -> {}, context.eventPublisher(), () -> calls.firstConnection()
-                .run(Duration.ZERO, attempt));
+        return call(
+                name,
+                () -> {},
+                context.eventPublisher(),
+                () -> calls.firstConnection().run(Duration.ZERO, attempt));
     }
 
     /** Waits for the lock on the calling thread. */
@@ -80,8 +83,11 @@ public final class Calls {
         Waiter.Origin origin = Waiter.Origin.ofCall(startNanos, leastFirstTimeLimit, Waiter.Start.IN_TIME);
         FirstConnection.Call<LeaseHandle> attempt =
                 time -> await(name, options, time, origin.after(context.nanoTime() - startNanos), pause);
-        return call(name, pause::wake, context.eventPublisher(), () -> calls.firstConnection()
-                .run(wait, attempt));
+        return call(
+                name,
+                pause::wake,
+                context.eventPublisher(),
+                () -> calls.firstConnection().run(wait, attempt));
     }
 
     /**

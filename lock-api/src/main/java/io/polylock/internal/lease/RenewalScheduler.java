@@ -261,8 +261,10 @@ public final class RenewalScheduler {
                 Math.min(key.intervalMagnitude, magnitude(context.answerWithin().toNanos()));
         String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
                 + (context.store().isSeparate(key.mode) ? "separate-" : "") + magnitude;
-        Executor threads = pools.computeIfAbsent(List.of(server, name), absent -> context.workers()
-                .lane(name, context.settings().threads().renewals()));
+        Executor threads = pools.computeIfAbsent(
+                List.of(server, name),
+                absent -> context.workers()
+                        .lane(name, context.settings().threads().renewals()));
         return queues.computeIfAbsent(
                 List.of(server, name, key.mode, key.intervalMagnitude, key.maxSize),
                 absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new LinkedBlockingQueue<>()));

@@ -37,8 +37,11 @@ final class PostponedReleases {
 
     void add(ActiveLease lease, Duration delay, Runnable afterRelease) {
         dueNanos.put(lease, context.nanoTime() + delay.toNanos());
-        context.workers().after(delay, () -> context.releaseLimiter()
-                .execute(lease.slot(), () -> release(lease).thenRun(afterRelease)));
+        context.workers()
+                .after(
+                        delay,
+                        () -> context.releaseLimiter()
+                                .execute(lease.slot(), () -> release(lease).thenRun(afterRelease)));
     }
 
     /** Lets the store end the minimum holds. After a failure, or without {@link Handover}, a lock stays for its TTL. */
@@ -57,11 +60,14 @@ final class PostponedReleases {
         var latest = Collections.max(holds, (one, other) -> Long.signum(one.getValue() - other.getValue()));
         CompletableFuture<?>[] others = holds.stream()
                 .filter(hold -> !hold.equals(latest))
-                .map(hold -> context.releaseLimiter().submit(hold.getKey().slot(), () -> release(hold.getKey())
-                        .thenApply(done -> true)))
+                .map(hold -> context.releaseLimiter()
+                        .submit(
+                                hold.getKey().slot(),
+                                () -> release(hold.getKey()).thenApply(done -> true)))
                 .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(others).thenCompose(done -> context.releaseLimiter()
-                .submit(latest.getKey().slot(), () -> replace(latest.getKey(), latest.getValue())));
+        return CompletableFuture.allOf(others)
+                .thenCompose(done -> context.releaseLimiter()
+                        .submit(latest.getKey().slot(), () -> replace(latest.getKey(), latest.getValue())));
     }
 
     private CompletableFuture<?> release(ActiveLease lease) {

@@ -109,8 +109,10 @@ final class SignalFollowUp {
                 planAgain(name, attempt);
             }
         };
-        BestEffort.isolate(Level.DEBUG, notSignalled(name), () -> context.subscriptionPool()
-                .execute(signal));
+        BestEffort.isolate(
+                Level.DEBUG,
+                notSignalled(name),
+                () -> context.subscriptionPool().execute(signal));
     }
 
     private synchronized boolean takePlanned(LockName name, long id) {

@@ -4,6 +4,7 @@ package io.polylock.internal.queue;
 import io.polylock.spi.ReadLeases;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -46,7 +47,7 @@ final class ReaderAdmission {
             }
         }
         admitted += more.size();
-        return more;
+        return Collections.unmodifiableList(more);
     }
 
     boolean isAdmitted(Waiter waiter) {

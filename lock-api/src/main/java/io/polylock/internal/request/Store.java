@@ -37,6 +37,7 @@ public final class Store {
     private final Optional<ReadLeases> separateReaders;
 
     /** Ignores the asynchronous requests that a wrapper only passes on, because they would bypass it. */
+    @SuppressWarnings("ReferenceEquality")
     public Store(LockBackend backend) {
         this.backend = backend;
         this.asyncRequests = backend.feature(AsyncRequests.class).filter(feature -> feature.backend() == backend);

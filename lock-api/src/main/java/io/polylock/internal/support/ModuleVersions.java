@@ -41,6 +41,7 @@ public final class ModuleVersions {
      *
      * @throws IllegalStateException if one of them has another version than lock-api
      */
+    @SuppressWarnings("ReferenceEquality")
     public static void requireEqual(Class<?> caller) {
         // One search serves all classes of this loader, because each absent file is sought in every module of the JDK.
         Class<?> key = caller.getClassLoader() == ModuleVersions.class.getClassLoader() ? ModuleVersions.class : caller;

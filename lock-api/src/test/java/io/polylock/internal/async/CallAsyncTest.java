@@ -274,8 +274,10 @@ class CallAsyncTest {
                 LockManager other = LockManager.of(MemoryLockBackend.of(store))) {
             for (int i = 0; i < 3_000; i++) {
                 CompletableFuture<String> result = manager.lock("lock " + i % locks)
-                        .callAsync(HOUR, lease -> new CompletableFuture<String>()
-                                .completeOnTimeout("done", randomNanos(), TimeUnit.NANOSECONDS));
+                        .callAsync(
+                                HOUR,
+                                lease -> new CompletableFuture<String>()
+                                        .completeOnTimeout("done", randomNanos(), TimeUnit.NANOSECONDS));
                 spinFor(randomNanos());
                 result.cancel(true);
             }

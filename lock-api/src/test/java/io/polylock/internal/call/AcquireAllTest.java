@@ -128,9 +128,10 @@ class AcquireAllTest {
         try (Leases leases = engineFixture.run(() -> acquireAll(names, Duration.ofMillis(wait)))) {
             assertThat(leases.all()).hasSize(locks);
         }
-        assertThat(engineFixture.backend.acquires).last().satisfies(call -> assertThat(
-                        call.request().answerWithin())
-                .isGreaterThan(Duration.ofMillis(roundTrip)));
+        assertThat(engineFixture.backend.acquires)
+                .last()
+                .satisfies(
+                        call -> assertThat(call.request().answerWithin()).isGreaterThan(Duration.ofMillis(roundTrip)));
     }
 
     @ParameterizedTest
@@ -257,8 +258,9 @@ class AcquireAllTest {
     void aContendedLockReleasesTheOthersAtTheDeadline() throws Exception {
         acquireByOtherClient("b", HOUR);
         assertThat(engineFixture.failureOf(() -> acquireAll(NAMES, Duration.ofSeconds(3))))
-                .isInstanceOfSatisfying(LockTimeoutException.class, e -> assertThat(e.lockName())
-                        .isEqualTo("b"));
+                .isInstanceOfSatisfying(
+                        LockTimeoutException.class,
+                        e -> assertThat(e.lockName()).isEqualTo("b"));
         assertThat(engineFixture.clock.nanoTime())
                 .isEqualTo(Duration.ofSeconds(3).toNanos());
         assertThat(held()).isEmpty();

@@ -32,7 +32,7 @@ class FailedEventTest {
 
     /** The calls that acquire a lock. */
     @SuppressWarnings("FutureReturnValueIgnored") // the event tells how a future ended
-    private enum Call {
+    enum Call {
         TRY_ACQUIRE {
             @Override
             Callable<?> on(DistributedLock lock) {

@@ -185,8 +185,9 @@ class LeaseTest {
     void closeThrowsIfTheLockWasRevoked() {
         Lease lease = engineFixture.acquire();
         engineFixture.store.evict(EngineFixture.NAME);
-        assertThatThrownBy(lease::close).isInstanceOfSatisfying(LeaseLostException.class, e -> assertThat(e.lossCause())
-                .isEqualTo(LossCause.REVOKED));
+        assertThatThrownBy(lease::close)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lossCause()).isEqualTo(LossCause.REVOKED));
     }
 
     @Test
@@ -194,8 +195,9 @@ class LeaseTest {
         Lease lease = engineFixture.acquire();
         engineFixture.store.evict(EngineFixture.NAME);
         engineFixture.acquireByOtherClient(EngineFixture.TTL);
-        assertThatThrownBy(lease::close).isInstanceOfSatisfying(LeaseLostException.class, e -> assertThat(e.lossCause())
-                .isEqualTo(LossCause.TAKEN));
+        assertThatThrownBy(lease::close)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lossCause()).isEqualTo(LossCause.TAKEN));
     }
 
     @Test

@@ -82,8 +82,9 @@ class SharedRenewalTest {
         assertThat(batchSizes()).containsExactly(100);
         assertThat(engineFixture.backend.renewals).isEmpty();
         engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(10));
-        assertThat(engineFixture.backend.batches).hasSizeBetween(31, 35).allSatisfy(batch -> assertThat(batch)
-                .hasSize(100));
+        assertThat(engineFixture.backend.batches)
+                .hasSizeBetween(31, 35)
+                .allSatisfy(batch -> assertThat(batch).hasSize(100));
         assertThat(losses).isEmpty();
     }
 
@@ -231,8 +232,9 @@ class SharedRenewalTest {
             throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
         });
         engineFixture.clock.advance(EngineFixture.TTL);
-        assertThat(engineFixture.backend.batches).hasSizeLessThanOrEqualTo(22).allSatisfy(batch -> assertThat(batch)
-                .hasSize(256));
+        assertThat(engineFixture.backend.batches)
+                .hasSizeLessThanOrEqualTo(22)
+                .allSatisfy(batch -> assertThat(batch).hasSize(256));
         assertThat(engineFixture.backend.renewals).isEmpty();
         assertThat(losses).hasSize(256).containsValue(LossCause.UNREACHABLE);
     }
@@ -322,8 +324,9 @@ class SharedRenewalTest {
         try (LockManager healthy = LockManager.of(MemoryLockBackend.of(engineFixture.store), options)) {
             Lease other = healthy.lock("other").tryAcquire().orElseThrow();
             engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(3));
-            assertThat(lossTimes).hasSize(1_000).allSatisfy((name, at) -> assertThat(at)
-                    .isEqualTo(EngineFixture.VALIDITY));
+            assertThat(lossTimes)
+                    .hasSize(1_000)
+                    .allSatisfy((name, at) -> assertThat(at).isEqualTo(EngineFixture.VALIDITY));
             assertThat(Set.copyOf(losses.values())).containsOnly(LossCause.UNREACHABLE);
             assertThat(other.isHeld()).isTrue();
             other.release();

@@ -50,8 +50,10 @@ class SilentServerTest {
 
         for (int second = 0; second < 40; second++) {
             fixture.clock.advance(Duration.ofSeconds(1));
-            assertThat(healthy).extracting(Lease::remaining).allSatisfy(remaining -> assertThat(remaining)
-                    .isGreaterThanOrEqualTo(EngineFixture.VALIDITY.minus(EngineFixture.TTL.dividedBy(3))));
+            assertThat(healthy)
+                    .extracting(Lease::remaining)
+                    .allSatisfy(remaining -> assertThat(remaining)
+                            .isGreaterThanOrEqualTo(EngineFixture.VALIDITY.minus(EngineFixture.TTL.dividedBy(3))));
         }
     }
 

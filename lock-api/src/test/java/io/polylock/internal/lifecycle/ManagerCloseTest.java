@@ -150,8 +150,9 @@ class ManagerCloseTest {
     void closingALeaseThrowsAfterItsManagerIsClosed() throws Exception {
         Lease lease = engineFixture.acquire();
         engineFixture.clock.join(startClosing(), EngineFixture.TTL);
-        assertThatThrownBy(lease::close).isInstanceOfSatisfying(LeaseLostException.class, e -> assertThat(e.lossCause())
-                .isEqualTo(LossCause.CLOSED));
+        assertThatThrownBy(lease::close)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class, e -> assertThat(e.lossCause()).isEqualTo(LossCause.CLOSED));
     }
 
     @Test

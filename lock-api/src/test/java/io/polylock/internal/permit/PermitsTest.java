@@ -142,8 +142,9 @@ class PermitsTest {
         assertThat(fixture.lock.withPermits(100).tryAcquire()).isEmpty();
 
         assertThat(backend.acquires).hasSize(1);
-        assertThat(backend.batches).singleElement().satisfies(probe -> assertThat(probe)
-                .hasSize(99));
+        assertThat(backend.batches)
+                .singleElement()
+                .satisfies(probe -> assertThat(probe).hasSize(99));
         assertThat(eventTypes()).containsExactly(LockEvent.Contended.class);
     }
 

@@ -54,8 +54,9 @@ class TimeoutCauseTest {
             fixture.otherClient.feature(ReadLeases.class).orElseThrow();
 
     static Stream<Arguments> kindsAndWaits() {
-        return CapacityTest.kinds().flatMap(kinds -> Stream.of(Duration.ZERO, WAIT)
-                .map(wait -> Arguments.of(kinds.get()[0], kinds.get()[1], wait)));
+        return CapacityTest.kinds()
+                .flatMap(kinds ->
+                        Stream.of(Duration.ZERO, WAIT).map(wait -> Arguments.of(kinds.get()[0], kinds.get()[1], wait)));
     }
 
     private Throwable failureOf(CompletableFuture<?> call) {
@@ -118,8 +119,9 @@ class TimeoutCauseTest {
         for (Duration wait : List.of(Duration.ZERO, WAIT)) {
             assertThat(failureOf(call, read, wait))
                     .hasMessageEndingWith("; it had the limit of 256 readers")
-                    .isInstanceOfSatisfying(LockTimeoutException.class, timeout -> assertThat(timeout.freeIn())
-                            .isEmpty());
+                    .isInstanceOfSatisfying(
+                            LockTimeoutException.class,
+                            timeout -> assertThat(timeout.freeIn()).isEmpty());
         }
     }
 
@@ -153,8 +155,9 @@ class TimeoutCauseTest {
 
         assertThat(failureOf(call, lock, wait))
                 .hasMessageContaining("may be held by an earlier request of this lock manager")
-                .isInstanceOfSatisfying(LockBackendException.class, failure -> assertThat(failure.outcome())
-                        .isEqualTo(Outcome.UNKNOWN));
+                .isInstanceOfSatisfying(
+                        LockBackendException.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
         assertThatThrownBy(lock::tryAcquire).isInstanceOf(LockBackendException.class);
     }
 

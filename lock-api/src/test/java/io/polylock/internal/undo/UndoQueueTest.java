@@ -64,9 +64,10 @@ class UndoQueueTest {
         assertThat(engineFixture.backend.releases)
                 .extracting(ScriptedBackend.Call::atNanos)
                 .containsExactly(0L, EngineFixture.TIMEOUT.toNanos());
-        assertThat(engineFixture.backend.releases).allMatch(call -> call.request()
-                .owner()
-                .equals(engineFixture.backend.acquires.get(0).request().owner()));
+        assertThat(engineFixture.backend.releases)
+                .allMatch(call -> call.request()
+                        .owner()
+                        .equals(engineFixture.backend.acquires.get(0).request().owner()));
     }
 
     @Test

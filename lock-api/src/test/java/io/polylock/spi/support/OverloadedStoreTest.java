@@ -123,8 +123,11 @@ class OverloadedStoreTest {
         };
         LockManager manager = LockManager.of(slow, ManagerOptions.DEFAULTS.withClock(clock));
         try {
-            assertKeepsRate(capacity, load, number -> manager.lock(name.apply(number))
-                    .callAsync(WAIT, lease -> CompletableFuture.completedFuture(number)));
+            assertKeepsRate(
+                    capacity,
+                    load,
+                    number -> manager.lock(name.apply(number))
+                            .callAsync(WAIT, lease -> CompletableFuture.completedFuture(number)));
         } finally {
             clock.join(
                     clock.fork(() -> {

@@ -277,8 +277,8 @@ class RequestQueueTest {
             int freeConnections, Consumer<List<BatchedRequest<String, String>>> onBatch, Runnable step) {
         AtomicInteger batches = new AtomicInteger();
         CompletableFuture<RequestQueue<String, String>> queue = new CompletableFuture<>();
-        queue.complete(
-                new RequestQueue<>(pool(freeConnections).withSenders(senders::add, 5), 8, String::length, batch -> {
+        queue.complete(new RequestQueue<>(
+                pool(freeConnections).withSenders(senders::add, 5), 8, String::length, batch -> {
                     onBatch.accept(batch);
                     int number = batches.incrementAndGet();
                     if (number < 3) {

@@ -36,8 +36,9 @@ public final class DatabaseSelection implements DialectSource {
         this.target = target;
         this.settings = settings;
         this.ofUnknown = new SqlErrors(
-                target.server().apply(UNKNOWN), settings.table().name(), failure -> MySqlErrors.loginRefusal(failure)
-                        .or(() -> PostgresErrors.loginRefusal(failure)));
+                target.server().apply(UNKNOWN),
+                settings.table().name(),
+                failure -> MySqlErrors.loginRefusal(failure).or(() -> PostgresErrors.loginRefusal(failure)));
         this.executor = new OperationExecutor(target.connections(), this);
         target.product().ifPresent(this::select);
     }

@@ -21,8 +21,10 @@ public record Target(ConnectionSource connections, Optional<Product> product, Un
     public static Target ofApplication(DataSource dataSource) {
         String type = dataSource.getClass().getSimpleName();
         String source = " (" + (type.isEmpty() ? "DataSource" : type) + ")";
-        ConnectionSource connections =
-                ConnectionSource.ofApplication(dataSource, Product.syntaxes(), url -> Product.ofUrl(url)
+        ConnectionSource connections = ConnectionSource.ofApplication(
+                dataSource,
+                Product.syntaxes(),
+                url -> Product.ofUrl(url)
                         .map(product -> product.parse(BackendUrl.parse(url)).pool()));
         Optional<Product> known = connections.pool().url().flatMap(Product::ofUrl);
         if (!connections.canListen()) {

@@ -21,8 +21,7 @@ public final class ReaderGroups {
      * Reads the members: {@code own} is the end of the caller or false, {@code others} are the other entries, and {@code last} is
      * their latest end. Needs the text {@code entries}, and the function {@code store(entries, expiry)}.
      */
-    public static final String MEMBERS =
-            """
+    public static final String MEMBERS = """
             -- Each reader has an entry OWNER=END. own is the caller's end, and last is the latest end of the others.
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
@@ -49,8 +48,7 @@ public final class ReaderGroups {
      * Returns unless the caller may be a member. Writes nothing. Needs {@link #MEMBERS}, and the functions {@code companion()} and
      * {@code contended(ms)}.
      */
-    public static final String REQUIRE_ADMISSION =
-            """
+    public static final String REQUIRE_ADMISSION = """
             -- A new reader is refused while a writer holds readers back, or while the group is full.
             local MAX_READERS, RETRY_WHEN_FULL = $MOST, $RETRY
             local grant = companion()
@@ -66,17 +64,15 @@ public final class ReaderGroups {
                 return contended(RETRY_WHEN_FULL)
               end
             end
-            """
-                    .replace("$MOST", Integer.toString(ReadLeases.MAX_READERS))
-                    .replace("$RETRY", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
+            """.replace("$MOST", Integer.toString(ReadLeases.MAX_READERS))
+            .replace("$RETRY", Long.toString(ReadLeases.RETRY_WHEN_FULL.toMillis()));
 
     /**
      * Makes the caller a member, and sets {@code token} and {@code starts}. A group whose companion key is lost gets a new token.
      * Needs {@link #REQUIRE_ADMISSION}, {@code retention}, and {@code
      * group}: the id of the group, or a false value if the lock is free.
      */
-    public static final String GRANT =
-            """
+    public static final String GRANT = """
             -- All readers of a group share one fencing token. The companion is written first, so that a full server refuses the grant.
             local starts = not own and #others == 0
             local token = tonumber(digits or 0)
@@ -98,8 +94,7 @@ public final class ReaderGroups {
      * Finds the entry of the caller without reading the others, because all members of a large group renew. Sets {@code own} as
      * {@link #MEMBERS} does. Needs the text {@code entries}. The TTL is read before the time, so that their sum is not before the expiry.
      */
-    public static final String OWN_ENTRY =
-            """
+    public static final String OWN_ENTRY = """
             -- Finds the caller's entry OWNER=END without parsing the others. own is its end, or false if that has passed.
             local left = redis.call('pttl', lock_key)
             local time = redis.call('time')
@@ -113,8 +108,7 @@ public final class ReaderGroups {
      * Restarts the TTL of the caller, which is a member. Needs
      * {@link #OWN_ENTRY}, and the function {@code replace(entries, expiry)}, whose expiry is false if the lock lasts long enough.
      */
-    public static final String RENEW =
-            """
+    public static final String RENEW = """
             -- Always writes, so that replicas have something to acknowledge.
             own = math.max(own, millis + ttl)
             local own_end = string.format('%.0f', own)
@@ -123,8 +117,7 @@ public final class ReaderGroups {
             """;
 
     /** Writes the mark while a group holds the lock. Needs the function {@code companion()}. */
-    public static final String HOLD_BACK =
-            """
+    public static final String HOLD_BACK = """
             -- The mark is part of the companion, so the next exclusive grant removes it.
             local grant, mark = string.match(companion() or '', '^(%d+ %x+ readers)%D*(%d*)$')
             if grant then

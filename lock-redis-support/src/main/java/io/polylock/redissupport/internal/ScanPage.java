@@ -33,8 +33,7 @@ public record ScanPage(List<?> found, Optional<String> next) {
               steps = steps + 1
             until cursor == '0' or #found >= tonumber(wanted) or steps * wanted >= 4000
             return {cursor, found}
-            """
-                .formatted(forEachKey.indent(4));
+            """.formatted(forEachKey.indent(4));
     }
 
     public static ScanPage of(Object reply, String serverName) {

@@ -29,8 +29,7 @@ import java.util.function.Function;
  */
 public final class SharedRenewals implements BatchRenewal {
 
-    public static final String PROBE =
-            """
+    public static final String PROBE = """
             -- Returns a character for each lock: 1 if it is taken, and 0 if not.
             local lock_keys = KEYS
             local NO_KEY = -2

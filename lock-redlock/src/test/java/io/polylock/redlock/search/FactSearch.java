@@ -34,7 +34,11 @@ final class FactSearch<F extends Enum<F>> {
      */
     record Report(int states, Set<String> events, Optional<List<String>> violation) {}
 
-    private record Step<F extends Enum<F>>(Facts<F> state, int node, String event, @Nullable Step<F> before) {}
+    private record Step<F extends Enum<F>>(
+            Facts<F> state,
+            int node,
+            String event,
+            @Nullable Step<F> before) {}
 
     /** An odd factor, which spreads the keys over the hash table and keeps them different. */
     private static final long SPREAD = 0x9E3779B97F4A7C15L;

@@ -60,7 +60,7 @@ record PossibleDecisions(List<Plan> plans, boolean mayGrant, boolean cannotSucce
         for (T answer : answersOf.apply(exchanges.get(chosen.size()))) {
             all.addAll(choose(exchanges, answersOf, and(chosen, Optional.of(answer))));
         }
-        return all;
+        return List.copyOf(all);
     }
 
     private static <T> List<Optional<T>> and(List<Optional<T>> list, Optional<T> last) {

@@ -23,10 +23,11 @@ class StateSearchTest {
         StateSearch.Report report =
                 StateSearch.search(ONE_NODE.withDecision(new FixedDecision(OptionalLong.of(7))), 1_000);
 
-        assertThat(report.violation()).map(StateSearch.Violation::schedule).hasValueSatisfying(schedule -> assertThat(
-                        schedule)
-                .as("join, plan, confirm and success of two attempts")
-                .hasSize(8));
+        assertThat(report.violation())
+                .map(StateSearch.Violation::schedule)
+                .hasValueSatisfying(schedule -> assertThat(schedule)
+                        .as("join, plan, confirm and success of two attempts")
+                        .hasSize(8));
     }
 
     @Test

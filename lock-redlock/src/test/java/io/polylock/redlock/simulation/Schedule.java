@@ -139,7 +139,12 @@ record Schedule(long seed, Family family, int nodes, int clients, List<Scheduled
         while (!order.isEmpty()) {
             long nanos = 1 + random.nextLong(1_500 * MILLI);
             for (int left = Math.min(order.size(), 1 + random.nextInt(nodes / 2)); left > 0; left--) {
-                add(at, FAULTS[random.nextInt(FAULTS.length)], random.nextInt(clients), order.remove(0), nanos);
+                add(
+                        at,
+                        FAULTS[random.nextInt(FAULTS.length)],
+                        random.nextInt(clients),
+                        order.remove(/* index */ 0),
+                        nanos);
             }
             if (pause == COUNTS_AGAIN) {
                 addTurn(at + random.nextLong(nanos + 1_000 * MILLI), random);

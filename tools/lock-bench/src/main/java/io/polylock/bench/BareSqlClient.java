@@ -15,9 +15,7 @@ import java.sql.SQLException;
 record BareSqlClient(HikariDataSource pool, String upsert) implements LockClient {
 
     static LockClient onPostgres(String url) {
-        return new BareSqlClient(
-                SqlPools.open(url),
-                """
+        return new BareSqlClient(SqlPools.open(url), """
                 INSERT INTO bench_bare VALUES (?, ?, clock_timestamp() + interval '30 s')
                 ON CONFLICT (name) DO UPDATE SET owner = excluded.owner, expires_at = excluded.expires_at
                 WHERE bench_bare.expires_at < clock_timestamp()
@@ -25,9 +23,7 @@ record BareSqlClient(HikariDataSource pool, String upsert) implements LockClient
     }
 
     static LockClient onMySql(String url) {
-        return new BareSqlClient(
-                SqlPools.open(url),
-                """
+        return new BareSqlClient(SqlPools.open(url), """
                 INSERT INTO bench_bare VALUES (?, ?, UTC_TIMESTAMP(6) + INTERVAL 30 SECOND)
                 ON DUPLICATE KEY UPDATE owner = IF(expires_at < UTC_TIMESTAMP(6), VALUES(owner), owner),
                 expires_at = IF(expires_at < UTC_TIMESTAMP(6), VALUES(expires_at), expires_at)

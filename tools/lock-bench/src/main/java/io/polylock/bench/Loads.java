@@ -58,8 +58,11 @@ final class Loads {
 
     /** Other threads release the locks, because a release blocks. */
     static Task acquireAsync(String url, int calls, Duration time) {
-        return inFlight(url, calls, time, (locks, threads) -> locks.acquireAsync(newName())
-                .thenAcceptAsync(Lease::close, threads));
+        return inFlight(
+                url,
+                calls,
+                time,
+                (locks, threads) -> locks.acquireAsync(newName()).thenAcceptAsync(Lease::close, threads));
     }
 
     static Task callAsync(String url, int calls, Duration time) {

@@ -6,8 +6,7 @@ import io.polylock.servers.MySqlServer;
 /** Opens MySQL or MariaDB as a {@link SqlStore}. */
 final class MySqlStore {
 
-    private static final String USAGE =
-            """
+    private static final String USAGE = """
             SELECT SUM(COUNT_STAR), SUM(SUM_TIMER_WAIT) DIV 1000000 FROM performance_schema.events_statements_summary_by_digest
             WHERE SCHEMA_NAME = DATABASE() AND DIGEST_TEXT NOT LIKE '%performance_schema%' AND DIGEST_TEXT NOT LIKE 'SET %autocommit%'
             """;

@@ -10,8 +10,7 @@ import java.sql.Statement;
 /** Opens PostgreSQL as a {@link SqlStore}. */
 final class PostgresStore {
 
-    private static final String USAGE =
-            """
+    private static final String USAGE = """
             SELECT sum(calls)::bigint, (sum(total_exec_time) * 1000)::bigint FROM pg_stat_statements
             WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
             AND query NOT LIKE '%pg_stat_statements%' AND query NOT LIKE 'SET application_name%'

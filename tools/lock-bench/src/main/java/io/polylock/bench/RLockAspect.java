@@ -51,8 +51,10 @@ final class RLockAspect implements LockRunner {
     }
 
     private @Nullable Object around(MethodInvocation call) throws Throwable {
-        Expression key = keys.computeIfAbsent(call.getMethod(), method -> new SpelExpressionParser()
-                .parseExpression(method.getAnnotation(WithLock.class).key()));
+        Expression key = keys.computeIfAbsent(
+                call.getMethod(),
+                method -> new SpelExpressionParser()
+                        .parseExpression(method.getAnnotation(WithLock.class).key()));
         var arguments = new MethodBasedEvaluationContext(orders, call.getMethod(), call.getArguments(), parameterNames);
         RLock lock = client.getLock("bench/" + key.getValue(arguments));
         lock.lock();

@@ -15,8 +15,7 @@ import java.util.stream.Stream;
 record Report(Results results) {
 
     private static final double TREND = 1.1;
-    private static final String INTRODUCTION =
-            """
+    private static final String INTRODUCTION = """
             # Benchmark results
 
             Each figure is the median of the rounds. The first figure of a workload also shows their range, and an arrow if it rose or

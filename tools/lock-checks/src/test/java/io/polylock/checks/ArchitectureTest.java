@@ -126,8 +126,9 @@ class ArchitectureTest {
         // The sources are read, because the compiler copies a constant without a trace of its class.
         try (Stream<Path> files = Files.walk(
                 Path.of(System.getProperty("polylock.root"), "lock-tck/src/main/java/io/polylock/tck/internal"))) {
-            assertThat(files.filter(Files::isRegularFile).filter(file -> lines(file)
-                            .anyMatch(line -> line.matches("\\s+[^\\s/*].*LockBackendTck.*"))))
+            assertThat(files.filter(Files::isRegularFile)
+                            .filter(file ->
+                                    lines(file).anyMatch(line -> line.matches("\\s+[^\\s/*].*LockBackendTck.*"))))
                     .isEmpty();
         }
     }
@@ -205,7 +206,8 @@ class ArchitectureTest {
                 .doNotHaveSimpleName("OwnedRedissonClient")
                 .should()
                 .accessTargetWhere(describe(
-                        "a method that creates a thread, parks one or reads the clock", access -> THREADS_AND_TIME
+                        "a method that creates a thread, parks one or reads the clock",
+                        access -> THREADS_AND_TIME
                                 .matcher(access.getTarget().getFullName())
                                 .lookingAt()))
                 .check(MAIN);

@@ -134,9 +134,10 @@ class FirstCallsIT {
             assertThat(failures)
                     .allSatisfy((call, failure) -> assertThat(failure).as(call).isNotDone());
         } else {
-            assertThat(failures).allSatisfy((call, failure) -> assertThat(failure)
-                    .as(call)
-                    .isCompletedWithValueMatching(LockBackendException.class::isInstance));
+            assertThat(failures)
+                    .allSatisfy((call, failure) -> assertThat(failure)
+                            .as(call)
+                            .isCompletedWithValueMatching(LockBackendException.class::isInstance));
         }
     }
 

@@ -28,8 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("tools")
 class ModulePathIT {
 
-    private static final String APPLICATION =
-            """
+    private static final String APPLICATION = """
             import io.polylock.Lease;
             import io.polylock.LockManager;
             import java.time.Duration;

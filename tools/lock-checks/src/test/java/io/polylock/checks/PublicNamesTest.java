@@ -87,10 +87,7 @@ class PublicNamesTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             memory                            | name?retention=1000
             redis valkey                      | //u:p@127.0.0.1:1/3?{redis}
             rediss valkeys                    | //u:p@127.0.0.1:1/3?{redis}{tls}

@@ -86,10 +86,12 @@ class SourceRulesTest {
                 .collect(Collectors.groupingBy(
                         Path::getParent, Collectors.mapping(SourceRulesTest::className, Collectors.toList())));
 
-        assertThat(packages).isNotEmpty().allSatisfy((directory, classes) -> assertThat(classes)
-                .as(directory.toString())
-                .contains("package-info")
-                .hasSizeLessThanOrEqualTo(MOST_FILES));
+        assertThat(packages)
+                .isNotEmpty()
+                .allSatisfy((directory, classes) -> assertThat(classes)
+                        .as(directory.toString())
+                        .contains("package-info")
+                        .hasSizeLessThanOrEqualTo(MOST_FILES));
     }
 
     /** An application that compiles against such a class with all warnings would get one for the missing annotation. */

@@ -72,9 +72,11 @@ final class TroubledJvm {
             keepHeapFull();
         }
         renewals.clear();
-        Eventually.until(PATIENCE, () -> notices.entrySet().stream()
-                .allMatch(each -> each.getValue().get() == 1
-                        || renewalsOf(each.getKey().lockName()).get() >= 2));
+        Eventually.until(
+                PATIENCE,
+                () -> notices.entrySet().stream()
+                        .allMatch(each -> each.getValue().get() == 1
+                                || renewalsOf(each.getKey().lockName()).get() >= 2));
     }
 
     private static void keepHeapFull() {

@@ -90,27 +90,23 @@ public final class PlainBackend implements LockBackend {
 
     private Lock lockOf(LockRequest request) {
         String given = request.name().value();
-        String name =
-                switch (design) {
-                    case NAMES_IGNORE_CASE -> given.toLowerCase(Locale.ROOT);
-                    case NAMES_ARE_TRIMMED -> given.strip();
-                    case NAMES_ARE_CUT -> given.replaceFirst("^(.{191}).*", "$1");
-                    default -> given;
-                };
-        String owner =
-                switch (design) {
-                    case OWNER_IS_THE_HOST -> "host";
-                    case OWNER_IS_THE_CLIENT -> clientId;
-                    case OWNER_IS_THE_THREAD -> Thread.currentThread().toString();
-                    default -> request.owner().value();
-                };
-        long ttlMillis =
-                switch (design) {
-                    case TTL_IN_WHOLE_SECONDS ->
-                        1_000 * Math.max(1, request.ttl().toSeconds());
-                    case MILLISECONDS_AS_SECONDS -> 1_000 * request.ttlMillis();
-                    default -> request.ttlMillis();
-                };
+        String name = switch (design) {
+            case NAMES_IGNORE_CASE -> given.toLowerCase(Locale.ROOT);
+            case NAMES_ARE_TRIMMED -> given.strip();
+            case NAMES_ARE_CUT -> given.replaceFirst("^(.{191}).*", "$1");
+            default -> given;
+        };
+        String owner = switch (design) {
+            case OWNER_IS_THE_HOST -> "host";
+            case OWNER_IS_THE_CLIENT -> clientId;
+            case OWNER_IS_THE_THREAD -> Thread.currentThread().toString();
+            default -> request.owner().value();
+        };
+        long ttlMillis = switch (design) {
+            case TTL_IN_WHOLE_SECONDS -> 1_000 * Math.max(1, request.ttl().toSeconds());
+            case MILLISECONDS_AS_SECONDS -> 1_000 * request.ttlMillis();
+            default -> request.ttlMillis();
+        };
         return new Lock(name, owner, ttlMillis);
     }
 

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 final class PostgresSession implements Session {
 
     /** Also has the columns that the hooks of {@code PostgresFaults} write. */
-    private static final String CREATE =
-            """
+    @SuppressWarnings("InlineFormatString")
+    private static final String CREATE = """
             CREATE %s TABLE IF NOT EXISTS polylock (id bigserial UNIQUE, name text PRIMARY KEY, owner text, expires_at timestamptz,
               label text, token bigint, acquired_at timestamptz)
             """;
@@ -76,8 +76,8 @@ final class PostgresSession implements Session {
     public Acquisition acquire(Lock lock) throws SQLException {
         return switch (design) {
             case SQL_FOR_UPDATE, FAILED_COMMIT_IS_IGNORED, FAILED_COMMIT_IS_NOT_APPLIED ->
-                inTransaction(
-                        () -> unlessHeld(READ_FOR_UPDATE, lock, row -> write(row.id() == 0 ? INSERT : UPSERT, lock)));
+                inTransaction(() ->
+                        unlessHeld(READ_FOR_UPDATE, lock, row -> write(row.id() == 0 ? INSERT : UPSERT, lock)));
             case SQL_DELETE_EXPIRED_THEN_INSERT -> {
                 write(DELETE + " AND expires_at <= :now", lock);
                 yield write(INSERT, lock) || write(EXTEND + IF_HELD, lock) ? GRANTED : contended(lock);

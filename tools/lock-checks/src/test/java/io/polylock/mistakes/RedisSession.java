@@ -19,16 +19,14 @@ import redis.clients.jedis.params.SetParams;
 /** Keeps a lock in a key of Redis whose value is the owner. */
 final class RedisSession implements Session {
 
-    private static final String TAKE =
-            """
+    private static final String TAKE = """
             local owner = redis.call('get', KEYS[1])
             if owner and owner ~= ARGV[1] then return redis.call('pttl', KEYS[1]) end
             redis.call('set', KEYS[1], ARGV[1], 'px', ARGV[2])
             return 'GRANTED'
             """;
 
-    private static final String IF_OWNER =
-            """
+    private static final String IF_OWNER = """
             local owner = redis.call('get', KEYS[1])
             if not owner then return 'ABSENT' elseif owner ~= ARGV[1] then return 'OTHER_OWNER' end
             redis.call(%s)
@@ -36,8 +34,7 @@ final class RedisSession implements Session {
             """;
 
     /** Draws one fencing token for each owner, so that a repeated request keeps its token. */
-    private static final String TOKEN =
-            """
+    private static final String TOKEN = """
             redis.call('hsetnx', 'tokens', KEYS[1] .. ARGV[1], redis.call('incr', 'last-token'))
             return tonumber(redis.call('hget', 'tokens', KEYS[1] .. ARGV[1]))
             """;
@@ -47,8 +44,7 @@ final class RedisSession implements Session {
     private static final String EXPIRE = IF_OWNER.formatted("'pexpire', KEYS[1], ARGV[2]");
 
     /** As {@link #IF_OWNER}, for a value that consists of the expiry and the owner. */
-    private static final String IF_OWNER_OF_TIMESTAMP =
-            """
+    private static final String IF_OWNER_OF_TIMESTAMP = """
             local expiry, owner = string.match(redis.call('get', KEYS[1]) or '0 none', '(%%d+) (.*)')
             if tonumber(expiry) < tonumber(ARGV[3]) then return 'ABSENT' elseif owner ~= ARGV[1] then return 'OTHER_OWNER' end
             redis.call(%s)

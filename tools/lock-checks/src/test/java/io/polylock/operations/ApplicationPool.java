@@ -32,8 +32,9 @@ final class ApplicationPool {
      * the control uses a name that no manager has used.
      */
     static Optional<String> harm(String url) {
-        return writeFailure(url).filter(failure -> writeFailure(url.replace("127.0.0.1", "localhost"))
-                .isEmpty());
+        return writeFailure(url)
+                .filter(failure ->
+                        writeFailure(url.replace("127.0.0.1", "localhost")).isEmpty());
     }
 
     private static Optional<String> writeFailure(String url) {

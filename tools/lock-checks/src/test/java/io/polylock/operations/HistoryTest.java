@@ -30,8 +30,9 @@ class HistoryTest {
         addGrants(5);
 
         assertThat(history.wrongTokens()).isEmpty();
-        assertThat(history.overlaps()).singleElement().matches(overlap -> overlap.first()
-                .isCutOff());
+        assertThat(history.overlaps())
+                .singleElement()
+                .matches(overlap -> overlap.first().isCutOff());
     }
 
     @Test

@@ -115,8 +115,10 @@ final class QuorumDeployment implements Deployment {
             Trial.take(DOWNTIME);
             bringBack.accept(node);
             try (RedlockBackend operator = operator()) {
-                assertThat(Trial.await(UP_WITHIN, () -> operator.nodes(ANSWER_WITHIN).stream()
-                                .allMatch(status -> status.state() == NodeStatus.State.UP)))
+                assertThat(Trial.await(
+                                UP_WITHIN,
+                                () -> operator.nodes(ANSWER_WITHIN).stream()
+                                        .allMatch(status -> status.state() == NodeStatus.State.UP)))
                         .as("all nodes are up")
                         .isTrue();
             }

@@ -62,9 +62,9 @@ final class Rows {
                 "Sentinel, Redisson, `checkLockSyncedSlaves: false`",
                 () -> SentinelDeployment.forRedisson("checkLockSyncedSlaves: false\n"));
         Sentinel plain = new Sentinel("Sentinel, Redisson", () -> SentinelDeployment.forRedisson(""));
-        Sentinel strict =
-                new Sentinel("Sentinel, Redisson, `min-replicas-to-write 1`", () -> SentinelDeployment.forRedisson("")
-                        .demandingAReplica());
+        Sentinel strict = new Sentinel(
+                "Sentinel, Redisson, `min-replicas-to-write 1`",
+                () -> SentinelDeployment.forRedisson("").demandingAReplica());
         return Stream.of(
                 unchecked.planned(Expected.noHarm(10).losingGrants(8)),
                 unchecked.killed(Expected.noHarm(20).losingGrants(2)),

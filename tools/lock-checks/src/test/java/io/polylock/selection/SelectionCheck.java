@@ -30,12 +30,11 @@ public final class SelectionCheck {
     private SelectionCheck() {}
 
     public static void main(String[] args) throws IOException {
-        List<String> findings =
-                switch (args[0]) {
-                    case "selected" -> unselected(discover(), List.of(args).subList(1, args.length));
-                    case "reported" -> checkReports(args[1], args[2]);
-                    default -> List.of("the command must be selected or reported, but was " + args[0]);
-                };
+        List<String> findings = switch (args[0]) {
+            case "selected" -> unselected(discover(), List.of(args).subList(1, args.length));
+            case "reported" -> checkReports(args[1], args[2]);
+            default -> List.of("the command must be selected or reported, but was " + args[0]);
+        };
         findings.forEach(System.err::println);
         System.exit(findings.isEmpty() ? 0 : 1);
     }
@@ -89,7 +88,7 @@ public final class SelectionCheck {
                 findings.add("the step skipped " + test + ", and all tests of that class with the same tags");
             }
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     private static List<Path> find(String pattern) throws IOException {

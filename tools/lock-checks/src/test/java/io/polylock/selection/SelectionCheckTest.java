@@ -33,9 +33,7 @@ class SelectionCheckTest {
 
     @Test
     void findsSelectedTestsThatDidNotRun(@TempDir Path directory) throws IOException {
-        Path file = Files.writeString(
-                directory.resolve("TEST-AnIT.xml"),
-                """
+        Path file = Files.writeString(directory.resolve("TEST-AnIT.xml"), """
                 <testsuite name="AnIT" time="1.5">
                   <testcase name="passes(int)[1]"/>
                   <testcase name="lacksAFeature"><skipped/></testcase>

@@ -64,13 +64,12 @@ record Fault(Duration after, Kind kind, int node, int worker, Duration length) {
         Duration after = Duration.ofMillis(500 + random.nextInt(3_000));
         Kind kind = kinds.get(random.nextInt(kinds.size()));
         long ttl = SoakClient.TTL.toMillis();
-        long millis =
-                switch (kind) {
-                    case PAUSE -> random.nextLong(ttl / 10, ttl * 7 / 10);
-                    case LONG_PAUSE, SUSPENSION -> random.nextLong(ttl * 6 / 5, ttl * 3);
-                    case DISCONNECT, CUT_REPLY, LOST_REPLY -> ttl / 10;
-                    case RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
-                };
+        long millis = switch (kind) {
+            case PAUSE -> random.nextLong(ttl / 10, ttl * 7 / 10);
+            case LONG_PAUSE, SUSPENSION -> random.nextLong(ttl * 6 / 5, ttl * 3);
+            case DISCONNECT, CUT_REPLY, LOST_REPLY -> ttl / 10;
+            case RESTART, LATE_REQUEST, LATE_REPLY, DEATH -> random.nextLong(ttl / 20, ttl * 5 / 2);
+        };
         return new Fault(after, kind, random.nextInt(nodes), random.nextInt(workers), Duration.ofMillis(millis));
     }
 }

@@ -55,12 +55,11 @@ final class ProxiedWorker implements AutoCloseable {
     }
 
     private static String poolOption(String url) {
-        String name =
-                switch (url.substring(0, url.indexOf(':'))) {
-                    case "jdbc" -> "polylock.pool";
-                    case "mongodb" -> "maxPoolSize";
-                    default -> "pool";
-                };
+        String name = switch (url.substring(0, url.indexOf(':'))) {
+            case "jdbc" -> "polylock.pool";
+            case "mongodb" -> "maxPoolSize";
+            default -> "pool";
+        };
         String option = (url.contains("?") ? "&" : "?") + name + "=";
         return Optional.ofNullable(System.getProperty("polylock.soak.pool"))
                 .map(option::concat)

@@ -25,8 +25,7 @@ final class DemoPicture {
     /** The widest digit of common fonts, in pixels. */
     private static final double CHARACTER = 7.7;
 
-    private static final String HEAD =
-            """
+    private static final String HEAD = """
             <svg xmlns="http://www.w3.org/2000/svg" width="760" height="%1$d" viewBox="0 0 760 %1$d" role="img"
                  font-family="sans-serif" font-size="12" fill="#1f2328">
             <title>%2$s</title>
@@ -50,8 +49,7 @@ final class DemoPicture {
             <text x="20" y="28" font-size="15" font-weight="bold">%2$s</text>\
             """;
 
-    private static final String LEGEND =
-            """
+    private static final String LEGEND = """
             <g transform="translate(20 %d)">
               <rect class="lease" y="-7" width="24" height="14"/><text x="31" y="4">valid lease</text>
               <use href="#kill" x="127"/><text x="142" y="4">SIGKILL</text>
@@ -61,8 +59,7 @@ final class DemoPicture {
             </svg>\
             """;
 
-    private static final String LEGEND_OF_OVERLAPS =
-            """
+    private static final String LEGEND_OF_OVERLAPS = """
               <rect class="overlap" x="512" y="-7" width="24" height="14"/><text x="543" y="4">overlap (two holders)</text>
             """;
 

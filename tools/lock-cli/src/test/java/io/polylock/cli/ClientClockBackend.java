@@ -16,8 +16,7 @@ import redis.clients.jedis.RedisClient;
 /** A backend on Redis with one defect: it calculates and compares the expiry with the wall clock of the client. */
 record ClientClockBackend(RedisClient redis) implements LockBackend {
 
-    private static final String SCRIPT =
-            """
+    private static final String SCRIPT = """
             local operation, owner, now, ttl = ARGV[1], ARGV[2], tonumber(ARGV[3]), tonumber(ARGV[4])
             local stored = redis.call('HMGET', KEYS[1], 'owner', 'expiry')
             local expiry = tonumber(stored[2]) or 0

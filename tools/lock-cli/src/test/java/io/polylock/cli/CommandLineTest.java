@@ -19,10 +19,7 @@ import picocli.CommandLine;
 class CommandLineTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             --nope                              | Unknown option: '--nope'
             bogus                               | Unmatched argument at index 0: 'bogus'
             demo --workers 3                    | --workers must be 4 to 20 but was 3

@@ -84,7 +84,7 @@ class DemoIT {
     }
 
     /** The ways to end the demo from outside. */
-    private enum End {
+    enum End {
         TERMINATED {
             @Override
             void end(Process demo) {

@@ -46,8 +46,7 @@ class HolderOutputTest {
     @Test
     void jsonHasNullForWhatIsUnknown() {
         assertThat(HolderJson.lines(List.of(OURS, FOREIGN)).collect(Collectors.joining("\n")))
-                .isEqualTo(
-                        """
+                .isEqualTo("""
                         [{"lock": "backup", "holder": "web-1:4711", "token": 1796082336604407, "millisLeft": 28700},
                          {"lock": "a\\"\\\\\\u001b[2Jb", "holder": null, "token": null, "millisLeft": null}]""");
         assertThat(HolderJson.lines(List.of())).containsExactly("[]");

@@ -42,9 +42,11 @@ class LockLossIT {
             long pid = Long.parseLong(running.out().strip());
             Store.kill(server);
             long startNanos = System.nanoTime();
-            Eventually.until(InstalledCommand.LIMIT, () -> ProcessHandle.of(pid)
-                    .filter(RunningCommand::isRunning)
-                    .isEmpty());
+            Eventually.until(
+                    InstalledCommand.LIMIT,
+                    () -> ProcessHandle.of(pid)
+                            .filter(RunningCommand::isRunning)
+                            .isEmpty());
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(TTL);
 
             Result result = running.result();

@@ -49,14 +49,12 @@ class MongoCommandIT {
     }
 
     private void assertProgramsTakeTurnsQuietly(InstalledCommand command) throws IOException {
-        Result all = command.script(
-                        """
+        Result all = command.script("""
                         for i in 1 2 3; do
                             "$polylock" run job sh -c 'echo $POLYLOCK_TOKEN >> turns; sleep 0.3; echo $POLYLOCK_TOKEN >> turns' &
                         done
                         wait
-                        """)
-                .result();
+                        """).result();
 
         String withoutLongWaits = all.err().replaceAll("polylock: waits for lock 'job'.*\\R", "");
         assertThat(new Result(all.code(), all.out(), withoutLongWaits)).isEqualTo(new Result(0, "", ""));
@@ -69,16 +67,14 @@ class MongoCommandIT {
 
     /** The TTL is long, because the first renewal after the revocation would end the script. */
     private static void assertALockIsShownAndReleased(InstalledCommand command) {
-        Result used = command.script(
-                        """
+        Result used = command.script("""
                         "$polylock" run --ttl 10m job sh -c '
                             echo $POLYLOCK_TOKEN
                             "$polylock" ls
                             "$polylock" run -n job true; echo "taken $?"
                             "$polylock" release --force job
                             "$polylock" ls job; echo "free $?"'
-                        """)
-                .result();
+                        """).result();
 
         String token = used.out().lines().findFirst().orElseThrow();
         assertThat(used.out())

@@ -43,16 +43,14 @@ class MySqlCommandIT {
                     .doesNotContain(MySqlServer.PASSWORD);
 
             server.execute(noTable.err().split("\n", 2)[1].strip());
-            Result used = command.script(
-                            """
+            Result used = command.script("""
                             env > outside
                             ./polylock run job sh -c '
                                 env > inside
                                 echo "token $POLYLOCK_TOKEN"
                                 POLYLOCK_DRIVERS=drivers "$polylock" ls
                                 ./polylock release --force job'
-                            """)
-                    .result();
+                            """).result();
             String token = used.out().lines().findFirst().orElseThrow().substring("token ".length());
             assertThat(used.out()).containsPattern("job +\\S+ +" + token + " ").contains("lock 'job' is free now");
             assertThat(Files.readAllLines(directory.resolve("inside")))

@@ -320,10 +320,12 @@ class RunIT {
     @Test
     void aCommandThatRunsLongerGetsTheFullTtlButDoesNotLeaveIt() {
         Running running = polylock.start(builder -> {}, "run", "--hold-at-least", "5s", "longer", "cat");
-        Eventually.until(InstalledCommand.LIMIT, () -> OTHER_HOST
-                .holder("longer")
-                .filter(holder -> holder.remaining().orElseThrow().toSeconds() > 5)
-                .isPresent());
+        Eventually.until(
+                InstalledCommand.LIMIT,
+                () -> OTHER_HOST
+                        .holder("longer")
+                        .filter(holder -> holder.remaining().orElseThrow().toSeconds() > 5)
+                        .isPresent());
         running.closeInput();
 
         assertThat(running.result()).isEqualTo(new Result(0, "", ""));
@@ -352,12 +354,10 @@ class RunIT {
 
     @Test
     void withoutTheForkedShellTheJvmStartsTheProgram() {
-        Result result = polylock.script(
-                        """
+        Result result = polylock.script("""
         POLYLOCK_JAVA_OPTIONS=-Dpolylock.fork= JAVA_TOOL_OPTIONS=-XX:+UseG1GC directory=mine \\
           "$polylock" run jvm sh -c 'echo $POLYLOCK_NAME $JAVA_TOOL_OPTIONS $directory ${_JAVA_OPTIONS-unset}; exit 7'
-        """)
-                .result();
+        """).result();
 
         assertThat(result).isEqualTo(new Result(7, "jvm -XX:+UseG1GC mine unset\n", ""));
     }

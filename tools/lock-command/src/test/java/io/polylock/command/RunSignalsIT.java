@@ -191,9 +191,11 @@ class RunSignalsIT {
         String[] pids = running.out().strip().split(" ", -1);
 
         for (String pid : pids) {
-            Eventually.until(InstalledCommand.LIMIT, () -> ProcessHandle.of(Long.parseLong(pid))
-                    .filter(RunningCommand::isRunning)
-                    .isEmpty());
+            Eventually.until(
+                    InstalledCommand.LIMIT,
+                    () -> ProcessHandle.of(Long.parseLong(pid))
+                            .filter(RunningCommand::isRunning)
+                            .isEmpty());
         }
         assertThat(OTHER_HOST.lock(lock).tryAcquire())
                 .as("a lease for another host")

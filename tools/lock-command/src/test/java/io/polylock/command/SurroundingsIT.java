@@ -30,8 +30,7 @@ class SurroundingsIT {
     private static final RedisServer SERVER = RedisServer.start();
 
     /** Writes its report to a file, because its streams may be closed. */
-    private static final String PROBE =
-            """
+    private static final String PROBE = """
             #!/bin/bash
             (
                 exec >>"$REPORT" 2>&1
@@ -48,25 +47,21 @@ class SurroundingsIT {
             """;
 
     /** Each starts the probe with $run before it. */
-    private static final List<String> SURROUNDINGS = List.of(
-            """
+    private static final List<String> SURROUNDINGS = List.of("""
             INPUTS='0 3 9 42' env directory=mine java=mine polylock_0=mine a.b-c=mine PWD=/wrong IFS=x EMPTY= \\
               LINES=$'a\\n\\'b\\\\ ${HOME}\\xe4' LC_ALL= LANG=xx_XX.UTF-8 JAVA_TOOL_OPTIONS=-XX:+UseG1GC \\
               JDK_JAVA_OPTIONS=-XX:+UseParallelGC _JAVA_OPTIONS=-Xms512m \\
               $run ./probe $'M\\xe4rz' $'M\\xc3\\xa4rz' '' '*' @probe -- <<<0 3<<<3 9<<<9 42<<<42
-            """,
-            """
+            """, """
             trap '' HUP INT QUIT PIPE; umask 027; ulimit -Sn 200; ln -sf probe a=b
             $run ./a=b <&- >&- 2>&-
-            """,
-            """
+            """, """
             mkdir -p -m 311 unreadable; cd unreadable
             [ $UID != 0 ] || user='setpriv --reuid 65534 --regid 65534 --clear-groups'
             $user env -i REPORT="$REPORT" JAVA_HOME="$JAVA_HOME" POLYLOCK_URL="$POLYLOCK_URL" $run ../probe >/dev/full
             """);
 
-    private static final String COMPARISON =
-            """
+    private static final String COMPARISON = """
             chmod 755 . probe; cp "$polylock" "$polylock.jar" .; chmod a+r polylock*
             export REPORT=$PWD/report JAVA_HOME='%s'
             for run in '' "%s $PWD/polylock run $PWD"; do
@@ -87,21 +82,23 @@ class SurroundingsIT {
     }
 
     static Stream<String> comparisons() throws IOException {
-        String java = System.getProperty("java.home");
-        String java25 = java25().orElse(java);
+        String java17 = jdk(17);
+        String java25 = jdk(25);
         return SURROUNDINGS.stream()
                 .flatMap(each -> Stream.of(
-                        COMPARISON.formatted(java, "sh", each), COMPARISON.formatted(java25, "bash --posix", each)));
+                        COMPARISON.formatted(java17, "sh", each), COMPARISON.formatted(java25, "bash --posix", each)));
     }
 
-    private static Optional<String> java25() throws IOException {
+    /** Returns the JDK of this test if the machine has none of that version. */
+    private static String jdk(int version) throws IOException {
         Path all = Path.of("/usr/lib/jvm");
         try (Stream<Path> homes = Files.isDirectory(all) ? Files.list(all) : Stream.empty()) {
-            return Optional.ofNullable(System.getenv("JAVA_25_HOME"))
+            return Optional.ofNullable(System.getenv("JAVA_" + version + "_HOME"))
                     .or(() -> homes.filter(home -> Files.exists(home.resolve("bin/java")))
                             .map(Path::toString)
-                            .filter(home -> home.contains("-25"))
-                            .findFirst());
+                            .filter(home -> home.contains("-" + version))
+                            .findFirst())
+                    .orElse(System.getProperty("java.home"));
         }
     }
 

@@ -15,10 +15,7 @@ import picocli.CommandLine;
 class WrongArgumentsTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             --nope                                     | 2   | Unknown option: '--nope'; see 'polylock --help'
             bogus                                      | 2   | Unmatched argument at index 0: 'bogus'; see 'polylock --help'
             run                                        | 125 | Missing required parameters: 'NAME', 'COMMAND'; see 'polylock run --help'

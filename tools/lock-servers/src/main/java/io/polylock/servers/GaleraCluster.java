@@ -24,8 +24,7 @@ public final class GaleraCluster implements MySqlCluster {
     private static final int FIRST_EPHEMERAL_PORT = 32_768;
 
     /** Takes a file that marks the first start, and the command. After a restart the node must join, and not found a second cluster. */
-    private static final String FOUND_ONCE =
-            """
+    private static final String FOUND_ONCE = """
             [ -e "$0" ] && exec "$@"
             : >"$0"
             exec "$@" --wsrep-new-cluster

@@ -23,7 +23,10 @@ import org.bson.Document;
 public final class MongoFaults extends DatabaseFaults {
 
     private static final String COLLECTION = "polylock";
+
+    @SuppressWarnings("InlineFormatString")
     private static final String AGE = "{$set: {expires: {$subtract: ['$expires', {$numberLong: '%s'}]}}}";
+
     private static final String FAIL_POINT = "{configureFailPoint: 'failCommand', mode: %s}";
     private static final String WRITES = "['findAndModify', 'insert', 'update', 'delete']";
 

@@ -19,6 +19,7 @@ public final class MySqlFaults extends DatabaseFaults {
 
     private static final String AGE = "UPDATE polylock SET expires = expires - ? * 1000 WHERE name = ? AND expires > 0";
 
+    @SuppressWarnings("InlineFormatString")
     private static final String PUT =
             "REPLACE INTO polylock (name, owner, label, token, expires) VALUES (?, ?, 'foreign', ?, %s)";
 

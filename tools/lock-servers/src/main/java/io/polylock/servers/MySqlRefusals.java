@@ -11,8 +11,7 @@ import java.util.List;
 final class MySqlRefusals {
 
     /** Raises the error of a full disk, because no test should fill the disk. */
-    private static final String FULL =
-            """
+    private static final String FULL = """
             CREATE TRIGGER polylock_full_%1$s BEFORE %1$s ON polylock FOR EACH ROW
               SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1114, MESSAGE_TEXT = 'The table ''polylock'' is full'
             """;

@@ -28,14 +28,13 @@ record MySqlTemplate(MySqlHome home, Path data, String adminPassword) {
     static final String ADMIN = "root";
 
     /** MariaDB creates further administrators without a password, and manages users only after a flush. */
-    private static final String MARIADB_PRELUDE =
-            """
+    private static final String MARIADB_PRELUDE = """
             DELETE FROM mysql.global_priv WHERE user = 'root' AND host <> 'localhost';
             FLUSH PRIVILEGES;
             """;
 
-    private static final String ACCOUNTS =
-            """
+    @SuppressWarnings("InlineFormatString")
+    private static final String ACCOUNTS = """
             ALTER USER root@localhost IDENTIFIED BY '%1$s';
             CREATE USER root IDENTIFIED BY '%1$s';
             GRANT ALL ON *.* TO root WITH GRANT OPTION;

@@ -13,8 +13,8 @@ import java.util.List;
  */
 public final class PgBouncer implements AutoCloseable {
 
-    private static final String SETTINGS =
-            """
+    @SuppressWarnings("InlineFormatString")
+    private static final String SETTINGS = """
             [databases]
             polylock = host=127.0.0.1 port=%s dbname=polylock user=polylock
             [pgbouncer]

@@ -16,14 +16,13 @@ import java.util.List;
  */
 public final class PostgresFaults extends DatabaseFaults {
 
-    private static final String AGE =
-            """
+    private static final String AGE = """
             UPDATE public.polylock SET expires_at = expires_at - ? * interval '1 millisecond'
             WHERE name = ? AND owner IS NOT NULL AND isfinite(expires_at)
             """;
 
-    private static final String PUT =
-            """
+    @SuppressWarnings("InlineFormatString")
+    private static final String PUT = """
             INSERT INTO public.polylock (name, owner, label, token, acquired_at, expires_at)
             VALUES (?, %1$s, 'foreign', %2$s, now(), %3$s)
             ON CONFLICT (name) DO UPDATE SET owner = excluded.owner, label = excluded.label, token = excluded.token,

@@ -52,12 +52,11 @@ final class PostgresHome {
      */
     static String resourceFor(String osName, String osArch) {
         String os = osName.toLowerCase(Locale.ROOT);
-        String arch =
-                switch (osArch.toLowerCase(Locale.ROOT)) {
-                    case "amd64", "x86_64" -> "x86_64";
-                    case "aarch64", "arm64" -> "arm_64";
-                    default -> throw unsupported(osName, osArch);
-                };
+        String arch = switch (osArch.toLowerCase(Locale.ROOT)) {
+            case "amd64", "x86_64" -> "x86_64";
+            case "aarch64", "arm64" -> "arm_64";
+            default -> throw unsupported(osName, osArch);
+        };
         if (os.equals("linux")) {
             return "postgres-linux-" + arch + ".txz";
         }

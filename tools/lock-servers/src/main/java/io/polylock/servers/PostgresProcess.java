@@ -24,8 +24,7 @@ final class PostgresProcess implements ServerProcess {
      * The children are killed by SIGKILL, which also ends stopped ones. The postmaster gets SIGQUIT, because after
      * SIGKILL its shared memory would stay in the kernel.
      */
-    private static final String SUPERVISE =
-            """
+    private static final String SUPERVISE = """
             cd "$directory" || exit
             children() {
               cat "/proc/$pid/task/$pid/children" 2>/dev/null ||

@@ -12,8 +12,7 @@ import java.util.List;
 final class PostgresRefusals {
 
     /** Raises the error of a full disk, because no test should fill the disk. */
-    private static final String FULL =
-            """
+    private static final String FULL = """
             CREATE FUNCTION public.polylock_full() RETURNS trigger LANGUAGE plpgsql AS $$
               BEGIN RAISE EXCEPTION 'could not extend file: No space left on device' USING ERRCODE = '53100'; END $$;
             CREATE TRIGGER polylock_full BEFORE INSERT OR UPDATE OR DELETE ON public.polylock

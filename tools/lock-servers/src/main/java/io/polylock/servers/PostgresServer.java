@@ -172,8 +172,7 @@ public final class PostgresServer implements LockServer {
     /** Closes the connections of all clients. Clients can open new ones. */
     public void terminateBackends() {
         // Before PostgreSQL 14, pg_terminate_backend cannot wait for the end of the process.
-        administer(
-                """
+        administer("""
                 DO $$
                 DECLARE
                     client integer;

@@ -30,8 +30,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
     /** The name of the data directory. */
     static final String DATA = "data";
 
-    private static final String ACCESS =
-            """
+    private static final String ACCESS = """
             host all polylock 127.0.0.1/32 trust
             host replication replicator 127.0.0.1/32 trust
             host all postgres 127.0.0.1/32 scram-sha-256
@@ -79,8 +78,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
                     CREATE DATABASE polylock OWNER polylock;
                     SET password_encryption = 'scram-sha-256';
                     ALTER ROLE postgres PASSWORD '%s';
-                    """
-                            .formatted(password));
+                    """.formatted(password));
             return new PostgresTemplate(home, data, password);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -41,13 +41,12 @@ final class RedisBinary {
      */
     static String resourceFor(String osName, String osArch) {
         String os = osName.toLowerCase(Locale.ROOT);
-        String arch =
-                switch (osArch.toLowerCase(Locale.ROOT)) {
-                    case "amd64", "x86_64" -> "amd64";
-                    case "aarch64", "arm64" -> "arm64";
-                    case "x86", "i386", "i686" -> "386";
-                    default -> throw unsupported(osName, osArch);
-                };
+        String arch = switch (osArch.toLowerCase(Locale.ROOT)) {
+            case "amd64", "x86_64" -> "amd64";
+            case "aarch64", "arm64" -> "arm64";
+            case "x86", "i386", "i686" -> "386";
+            default -> throw unsupported(osName, osArch);
+        };
         if (os.equals("linux")) {
             return RESOURCE_PREFIX + "linux-" + arch;
         }

@@ -19,8 +19,7 @@ public final class RedisFaults implements FaultInjector {
     /** The options of a server that supports every fault. */
     static final RedisServerOptions OPTIONS = enabling(RedisServerOptions.DEFAULTS);
 
-    private static final String AGE =
-            """
+    private static final String AGE = """
             local left = redis.call('pttl', KEYS[1])
             if left < 0 then
               return redis.error_reply('there is no lock with a TTL')

@@ -21,8 +21,7 @@ final class RedisRefusals {
      */
     private static final String LOADING_MICROS = "20000";
 
-    private static final String FILL =
-            """
+    private static final String FILL = """
             for i = 1, 6000 do
               redis.call('set', i, string.rep('x', 1024))
             end

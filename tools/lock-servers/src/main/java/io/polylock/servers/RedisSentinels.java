@@ -162,8 +162,9 @@ public final class RedisSentinels implements LockServer {
 
     private boolean isAgreedMaster(RedisServer server) {
         String port = Integer.toString(server.port());
-        return runningSentinels().allMatch(sentinel -> sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", SERVICE)
-                        .contains(port))
+        return runningSentinels()
+                        .allMatch(sentinel -> sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", SERVICE)
+                                .contains(port))
                 && isMaster(server);
     }
 
@@ -172,10 +173,11 @@ public final class RedisSentinels implements LockServer {
         await(
                 "all sentinels know each other",
                 () -> replicas.stream().allMatch(replica -> infoContains(replica, "master_link_status:up"))
-                        && sentinels.stream().allMatch(sentinel -> sentinel.ask("INFO", "sentinel").stream()
-                                .flatMap(String::lines)
-                                .anyMatch(line ->
-                                        line.endsWith(",slaves=" + replicas.size() + ",sentinels=" + SENTINELS))));
+                        && sentinels.stream()
+                                .allMatch(sentinel -> sentinel.ask("INFO", "sentinel").stream()
+                                        .flatMap(String::lines)
+                                        .anyMatch(line -> line.endsWith(
+                                                ",slaves=" + replicas.size() + ",sentinels=" + SENTINELS))));
     }
 
     @Override

@@ -13,8 +13,8 @@ public final class ReplicationGroup implements MySqlCluster {
 
     private static final Duration ELECTION_LIMIT = Duration.ofSeconds(60);
 
-    private static final String ACCOUNT =
-            """
+    @SuppressWarnings("InlineFormatString")
+    private static final String ACCOUNT = """
             CREATE USER %1$s;
             GRANT REPLICATION SLAVE, CONNECTION_ADMIN, GROUP_REPLICATION_STREAM ON *.* TO %1$s;
             """;
@@ -75,13 +75,11 @@ public final class ReplicationGroup implements MySqlCluster {
             server.execute("SET sql_log_bin = 0; "
                     + ACCOUNT.formatted(GroupNetwork.user(other)).strip());
         }
-        server.execute(
-                """
+        server.execute("""
                 SET GLOBAL group_replication_local_address = '%s', GLOBAL group_replication_group_seeds = '%s',
                     GLOBAL group_replication_bootstrap_group = %s;
                 START GROUP_REPLICATION USER = '%s';
-                SET GLOBAL group_replication_bootstrap_group = OFF"""
-                        .formatted(network.address(node), network.addresses(), node == 0, GroupNetwork.user(node)));
+                SET GLOBAL group_replication_bootstrap_group = OFF""".formatted(network.address(node), network.addresses(), node == 0, GroupNetwork.user(node)));
         server.admin()
                 .await(
                         "SELECT member_state FROM performance_schema.replication_group_members WHERE member_id = @@server_uuid",

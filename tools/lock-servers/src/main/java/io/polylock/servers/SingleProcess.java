@@ -7,8 +7,7 @@ import java.time.Duration;
 interface SingleProcess extends ServerProcess {
 
     /** The script for the {@link Supervisor}. */
-    String SUPERVISE =
-            """
+    String SUPERVISE = """
             end() {
               [ "$pid" ] || return
               kill -s KILL "$pid"

@@ -15,8 +15,7 @@ import java.util.List;
  */
 final class Supervisor {
 
-    private static final String PRELUDE =
-            """
+    private static final String PRELUDE = """
             directory=$1
             shift
             start() {

@@ -49,14 +49,12 @@ class PostgresFaultsIT {
     private static final long JITTER_SECONDS = 5;
     private static final LockName NAME = new LockName("orders/42");
 
-    private static final String CREATE =
-            """
+    private static final String CREATE = """
             CREATE TABLE IF NOT EXISTS public.polylock (name text PRIMARY KEY, owner text, label text NOT NULL,
               token bigint NOT NULL, acquired_at timestamptz NOT NULL, expires_at timestamptz NOT NULL)
             """;
 
-    private static final String TAKE =
-            """
+    private static final String TAKE = """
             INSERT INTO polylock VALUES ('orders/42', 'mine', '', 1, now(), now() + interval '60 seconds')
             ON CONFLICT (name) DO UPDATE SET owner = 'mine', token = 1, expires_at = now() + interval '60 seconds'
             """;
@@ -181,8 +179,9 @@ class PostgresFaultsIT {
 
     @Test
     void leavesForeignValuesInThePlaceOfWhateverIsThere() throws SQLException {
-        assertThat(faults.foreignValues()).hasSizeGreaterThan(3).anyMatch(each -> each.what()
-                .startsWith("a free row"));
+        assertThat(faults.foreignValues())
+                .hasSizeGreaterThan(3)
+                .anyMatch(each -> each.what().startsWith("a free row"));
         for (Intervention each : faults.foreignValues()) {
             ask(TAKE);
             each.act().accept(NAME);

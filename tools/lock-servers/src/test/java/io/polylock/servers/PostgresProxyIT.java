@@ -56,8 +56,10 @@ class PostgresProxyIT {
         run(direct, "DROP TABLE counted");
         direct.close();
         proxy.close();
-        assertThat(Await.within(LIMIT, () -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().startsWith("polylock-proxy"))))
+        assertThat(Await.within(
+                        LIMIT,
+                        () -> Thread.getAllStackTraces().keySet().stream()
+                                .noneMatch(thread -> thread.getName().startsWith("polylock-proxy"))))
                 .as("no thread is left")
                 .isTrue();
     }

@@ -450,8 +450,9 @@ class PostgresServerIT {
 
                 ending.accept(jvm);
 
-                assertThat(Await.within(LIMIT, () -> processes.stream()
-                                .allMatch(each -> ProcessState.of(each) == ProcessState.ENDED)))
+                assertThat(Await.within(
+                                LIMIT,
+                                () -> processes.stream().allMatch(each -> ProcessState.of(each) == ProcessState.ENDED)))
                         .as("all of %s ended", processes)
                         .isTrue();
                 Await.within(LIMIT, () -> names(temporary).isEmpty());
@@ -522,7 +523,7 @@ class PostgresServerIT {
     }
 
     /** The states of a server before the test kills or closes it. */
-    private enum Condition {
+    enum Condition {
         RUNNING,
         PAUSED,
         /** One child has crashed, and PostgreSQL restarts the others. */

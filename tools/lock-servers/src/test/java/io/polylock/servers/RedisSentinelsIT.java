@@ -34,7 +34,8 @@ class RedisSentinelsIT {
 
             assertThat(first.ask("ROLE")).startsWith("master");
         }
-        assertThat(directories).hasSize(5).allSatisfy(directory -> assertThat(directory)
-                .doesNotExist());
+        assertThat(directories)
+                .hasSize(5)
+                .allSatisfy(directory -> assertThat(directory).doesNotExist());
     }
 }

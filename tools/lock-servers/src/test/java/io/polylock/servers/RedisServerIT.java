@@ -507,7 +507,7 @@ class RedisServerIT {
     }
 
     /** The states of a server before the test kills or closes it. */
-    private enum Condition {
+    enum Condition {
         RUNNING,
         PAUSED,
         CRASHED;

@@ -38,8 +38,10 @@ class ServerProxyIT {
         direct.close();
         proxy.close();
         server.close();
-        assertThat(Await.within(LIMIT, () -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().startsWith("polylock-proxy"))))
+        assertThat(Await.within(
+                        LIMIT,
+                        () -> Thread.getAllStackTraces().keySet().stream()
+                                .noneMatch(thread -> thread.getName().startsWith("polylock-proxy"))))
                 .as("no thread is left")
                 .isTrue();
     }

@@ -81,9 +81,10 @@ class FenceComparisonIT {
     }
 
     private static Stream<Scenario> scenarios() {
-        return Declaration.ALL.stream().flatMap(declaration -> Stream.of(Bookkeeping.Before.values())
-                .flatMap(before -> Stream.of(Bookkeeping.Guard.values())
-                        .flatMap(guard -> Stream.of(Bookkeeping.Ending.values())
-                                .map(ending -> new Scenario(declaration, before, guard, ending)))));
+        return Declaration.ALL.stream()
+                .flatMap(declaration -> Stream.of(Bookkeeping.Before.values())
+                        .flatMap(before -> Stream.of(Bookkeeping.Guard.values())
+                                .flatMap(guard -> Stream.of(Bookkeeping.Ending.values())
+                                        .map(ending -> new Scenario(declaration, before, guard, ending)))));
     }
 }

@@ -181,21 +181,20 @@ class ReactiveCombinationsTest {
     }
 
     private Mono<?> method(Combination combination, Journal journal, Steps steps, CompletableFuture<Void> later) {
-        Mono<Void> writes =
-                switch (combination.writes()) {
-                    case FIRST_DATABASE -> first.write();
-                    case INNER_TRANSACTION ->
-                        TransactionalOperator.create(manager(Manager.SECOND)).transactional(second.write());
-                    case ABANDONED_TRANSACTION ->
-                        TransactionalOperator.create(manager(Manager.SECOND))
-                                .transactional(second.write())
-                                .takeUntilOther(Mono.fromFuture(steps.cancellation, true));
-                    case CALLBACKS ->
-                        Flux.just(Phase.BEFORE_COMMIT, Phase.AFTER_COMMIT, Phase.AFTER_COMPLETION)
-                                .concatMap(phase -> register(
-                                        phase, steps.step(Mono.fromRunnable(() -> journal.record(phase.name())))))
-                                .then();
-                };
+        Mono<Void> writes = switch (combination.writes()) {
+            case FIRST_DATABASE -> first.write();
+            case INNER_TRANSACTION ->
+                TransactionalOperator.create(manager(Manager.SECOND)).transactional(second.write());
+            case ABANDONED_TRANSACTION ->
+                TransactionalOperator.create(manager(Manager.SECOND))
+                        .transactional(second.write())
+                        .takeUntilOther(Mono.fromFuture(steps.cancellation, true));
+            case CALLBACKS ->
+                Flux.just(Phase.BEFORE_COMMIT, Phase.AFTER_COMMIT, Phase.AFTER_COMPLETION)
+                        .concatMap(phase ->
+                                register(phase, steps.step(Mono.fromRunnable(() -> journal.record(phase.name())))))
+                        .then();
+        };
         return ReactiveLease.get()
                 .doOnNext(journal::follow)
                 .then(writes)

@@ -84,9 +84,11 @@ final class MySqlBatchRenewal implements BatchStatements {
     @Override
     public void beforeRepetition(List<LockRequest> requests, Deadline deadline) {
         List<String> names = names(requests);
-        boolean isLocked = executor.run(deadline, connection -> !table.unlocked(connection, names)
-                .containsAll(
-                        table.rows(connection, names, LockRow.Columns.OF_LEASE).keySet()));
+        boolean isLocked = executor.run(
+                deadline,
+                connection -> !table.unlocked(connection, names)
+                        .containsAll(table.rows(connection, names, LockRow.Columns.OF_LEASE)
+                                .keySet()));
         if (isLocked) {
             throw errors.rowLocked();
         }

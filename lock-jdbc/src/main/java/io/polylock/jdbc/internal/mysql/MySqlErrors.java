@@ -72,8 +72,9 @@ public final class MySqlErrors {
 
     /** What the server said about a login that another attempt would not change. Empty for other failures. */
     public static Optional<String> loginRefusal(Throwable failure) {
-        boolean needsKey = Causes.of(failure).chain().stream().anyMatch(cause -> String.valueOf(cause.getMessage())
-                .matches("(?s).*(Public Key Retrieval is not allowed|RSA public key is not available).*"));
+        boolean needsKey = Causes.of(failure).chain().stream()
+                .anyMatch(cause -> String.valueOf(cause.getMessage())
+                        .matches("(?s).*(Public Key Retrieval is not allowed|RSA public key is not available).*"));
         return needsKey
                 ? Optional.of(
                         "needs TLS or its public key for this login (set sslMode, or allowPublicKeyRetrieval=true)")

@@ -21,14 +21,12 @@ import java.util.stream.Stream;
 /** Reads the role of a server. It uses SHOW, which a node of Galera also answers without its cluster. */
 final class MySqlNode {
 
-    private static final String VARIABLES =
-            """
+    private static final String VARIABLES = """
             SHOW VARIABLES WHERE Variable_name IN ('timestamp', 'read_only', 'hostname', 'port', 'server_id', 'server_uuid', 'server_uid',
             'wsrep_on', 'wsrep_reject_queries', 'group_replication_group_name', 'rpl_semi_sync_master_enabled',
             'rpl_semi_sync_source_enabled', 'innodb_read_only')""";
 
-    private static final String STATUS =
-            """
+    private static final String STATUS = """
             SHOW GLOBAL STATUS WHERE Variable_name IN ('Uptime', 'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_local_state',
             'wsrep_cluster_conf_id', 'wsrep_incoming_addresses')""";
 

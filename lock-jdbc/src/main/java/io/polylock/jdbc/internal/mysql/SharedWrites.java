@@ -136,10 +136,11 @@ final class SharedWrites {
         names.addAll(Collections.nCopies(rows(requests) - names.size(), names.get(0)));
         try {
             Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)));
-            return bySubject(requests, request -> Optional.ofNullable(
-                            rows.get(request.name().value()))
-                    .flatMap(row -> decide(request, row, start))
-                    .orElseGet(Decision.Undecided::new));
+            return bySubject(
+                    requests,
+                    request -> Optional.ofNullable(rows.get(request.name().value()))
+                            .flatMap(row -> decide(request, row, start))
+                            .orElseGet(Decision.Undecided::new));
         } catch (SQLException | LockBackendException e) {
             SafeLog.log(Level.DEBUG, "the results of a shared statement were not read", e);
             LentConnection.abort(connection.jdbc()); // the answer may still arrive

@@ -151,8 +151,10 @@ final class ConnectionTemplate {
 
     /** Breaks the connection of an operation whose deadline has passed, so that its thread returns. */
     void abort(PendingOperation<?> pending) {
-        pending.abort(threads, connection -> dialects.known()
-                .ifPresentOrElse(dialect -> dialect.abort(connection), () -> LentConnection.abort(connection)));
+        pending.abort(
+                threads,
+                connection -> dialects.known()
+                        .ifPresentOrElse(dialect -> dialect.abort(connection), () -> LentConnection.abort(connection)));
     }
 
     /** Validates each connection before use for the next 10 s. */

@@ -107,15 +107,16 @@ public final class DirectConnection {
 
     /** A data source for the URL of the pool, made as HikariCP makes it: the properties that it adds depend on its version. */
     private static Optional<DataSource> driver(HikariDataSource pool, List<UrlSyntax> syntaxes, Deadline deadline) {
-        return Optional.ofNullable(pool.getJdbcUrl()).flatMap(url -> syntaxes.stream()
-                .filter(syntax -> syntax.isSafe(url))
-                .findAny()
-                .map(syntax -> {
-                    Properties properties = new Properties();
-                    properties.putAll(pool.getDataSourceProperties());
-                    properties.putAll(syntax.loginTimeout().apply(deadline));
-                    return new DriverDataSource(
-                            url, pool.getDriverClassName(), properties, pool.getUsername(), pool.getPassword());
-                }));
+        return Optional.ofNullable(pool.getJdbcUrl())
+                .flatMap(url -> syntaxes.stream()
+                        .filter(syntax -> syntax.isSafe(url))
+                        .findAny()
+                        .map(syntax -> {
+                            Properties properties = new Properties();
+                            properties.putAll(pool.getDataSourceProperties());
+                            properties.putAll(syntax.loginTimeout().apply(deadline));
+                            return new DriverDataSource(
+                                    url, pool.getDriverClassName(), properties, pool.getUsername(), pool.getPassword());
+                        }));
     }
 }

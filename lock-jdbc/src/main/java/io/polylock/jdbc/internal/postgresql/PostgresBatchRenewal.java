@@ -119,8 +119,9 @@ final class PostgresBatchRenewal implements BatchStatements {
         }
         try {
             String sql = requests.get(0).isRead() ? ReadSql.FIND_OWNERS : LockSql.FIND_OWNERS;
-            return executor.run(deadline, connection -> table.statement(connection, sql)
-                    .rows(Parameters.ofAll(requests), this::reason));
+            return executor.run(
+                    deadline,
+                    connection -> table.statement(connection, sql).rows(Parameters.ofAll(requests), this::reason));
         } catch (LockBackendException e) {
             return BatchStatements.allFailed(requests, e);
         }

@@ -33,8 +33,7 @@ import java.util.Set;
 final class PostgresDialect implements Dialect {
 
     /** Needs no privilege, because each role sees its own sessions. */
-    private static final String RUNNING =
-            """
+    private static final String RUNNING = """
             SELECT pid, query, pg_catalog.date_part('epoch', pg_catalog.clock_timestamp() - query_start) * 1000000
             FROM pg_catalog.pg_stat_activity WHERE state = 'active' AND datname = pg_catalog.current_database()
             """;

@@ -283,9 +283,11 @@ final class PostgresReleaseSignals implements TableSignals {
 
     /** Runs a statement that changes the waiting clients of a lock. */
     private <T> Optional<T> change(String sql, LockName lock, String waiterId, Deadline deadline, RowMapper<T> reader) {
-        return executor.runSubscription(deadline, connection -> table.statement(connection, sql)
-                .waitingUntil(deadline.within(ROW_WAIT))
-                .row(Map.of("name", lock.value(), "waiter", waiterId), reader));
+        return executor.runSubscription(
+                deadline,
+                connection -> table.statement(connection, sql)
+                        .waitingUntil(deadline.within(ROW_WAIT))
+                        .row(Map.of("name", lock.value(), "waiter", waiterId), reader));
     }
 
     private final class NotificationHandler implements NotificationListener.Handler {

@@ -27,14 +27,12 @@ final class PostgresSession {
     /** The comment tells it from the commits of the application. */
     static final String COMMIT = "COMMIT /* polylock */";
 
-    private static final String IS_READ_ONLY_SERVER =
-            """
+    private static final String IS_READ_ONLY_SERVER = """
             SELECT pg_catalog.pg_is_in_recovery() OR reset_val = 'on'
             FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'
             """;
 
-    private static final String SERVER =
-            """
+    private static final String SERVER = """
             SELECT pg_catalog.date_part('epoch', pg_catalog.pg_postmaster_start_time()),
                    pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) * 1000000,
                    pg_catalog.current_setting('synchronous_standby_names') <> ''

@@ -28,8 +28,7 @@ final class PostgresTable {
     /** A full notification queue stays full until the session that blocks it ends its transaction. */
     private static final Duration QUEUE_FULL_PERIOD = Duration.ofSeconds(10);
 
-    private static final String READ =
-            """
+    private static final String READ = """
             SELECT (SELECT pg_catalog.format('%I.%I', nspname, relname)
                     FROM (SELECT root.oid UNION SELECT relid FROM pg_catalog.pg_partition_tree(root.oid)
                           UNION SELECT refobjid FROM pg_catalog.pg_depend JOIN pg_catalog.pg_rewrite AS rule ON rule.oid = objid

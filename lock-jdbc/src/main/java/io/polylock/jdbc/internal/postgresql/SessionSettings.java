@@ -33,8 +33,7 @@ final class SessionSettings {
      * Precedes a statement and has a result of its own. The driver sends both in one round trip, and the server runs them in one
      * transaction. Its parameter is {@link #tableTimeout}.
      */
-    static final String PREFIX =
-            """
+    static final String PREFIX = """
             SELECT pg_catalog.set_config('lock_timeout', ?, true), pg_catalog.set_config('enable_seqscan', 'off', true),
                    pg_catalog.set_config('jit', 'off', true);
             """;

@@ -13,8 +13,7 @@ import java.util.Map;
 final class TableCreation {
 
     private static final Duration TIME_LIMIT = Duration.ofSeconds(10);
-    private static final String FIND =
-            """
+    private static final String FIND = """
             SELECT pg_catalog.to_regclass(:table) IS NOT NULL AS exists, pg_catalog.quote_ident(current_user) AS role
             """;
 
@@ -72,8 +71,10 @@ final class TableCreation {
 
     private Found find(Deadline deadline) {
         Map<String, String> name = Map.of("table", table.name().quoted());
-        return executor.run(deadline, connection -> table.statement(connection, FIND)
-                .row(name, row -> new Found(row.getBoolean("exists"), row.getString("role")))
-                .orElseThrow());
+        return executor.run(
+                deadline,
+                connection -> table.statement(connection, FIND)
+                        .row(name, row -> new Found(row.getBoolean("exists"), row.getString("role")))
+                        .orElseThrow());
     }
 }

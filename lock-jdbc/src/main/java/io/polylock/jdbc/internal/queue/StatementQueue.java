@@ -62,10 +62,15 @@ public final class StatementQueue<R> {
         this.singles = singles;
         this.statement = statement;
 
-        this.queue = new RequestQueue<>(queues.pool(), connections, this::bytes, batch -> batch.stream()
-                .collect(Collectors.groupingBy(request -> request.content().mode()))
-                .values()
-                .forEach(this::runBatch));
+        this.queue = new RequestQueue<>(
+                queues.pool(),
+                connections,
+                this::bytes,
+                batch -> batch.stream()
+                        .collect(Collectors.groupingBy(
+                                request -> request.content().mode()))
+                        .values()
+                        .forEach(this::runBatch));
     }
 
     public R run(LockRequest request) {

@@ -24,11 +24,7 @@ class MySqlFencedRowsIT {
     private final FencedRows rows = FencedRows.of("order", "key", "fencing_token");
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '~',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             ORDERS               | ID        | ORDERS                | id
             public.items         | id        | items                 | id
             `public`.parts       | id        | public.parts          | id

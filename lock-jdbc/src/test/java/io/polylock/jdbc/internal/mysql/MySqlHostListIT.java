@@ -38,8 +38,9 @@ class MySqlHostListIT {
         try (MySql first = new MySql(MySqlServer.start());
                 MySql second = new MySql(MySqlServer.start());
                 HikariDataSource pool = new HikariDataSource()) {
-            Stream.of(first, second).forEach(host -> LockManager.open(host.url() + "&polylock.createTable=true")
-                    .close());
+            Stream.of(first, second)
+                    .forEach(host -> LockManager.open(host.url() + "&polylock.createTable=true")
+                            .close());
             second.demote();
             String url = "jdbc:" + driver + "://127.0.0.1:" + first.server().port() + ",127.0.0.1:"
                     + second.server().port() + "/polylock?user=polylock&sslMode=DISABLED";

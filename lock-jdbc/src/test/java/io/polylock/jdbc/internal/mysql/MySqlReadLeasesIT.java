@@ -96,14 +96,11 @@ class MySqlReadLeasesIT {
     /** The statement is the acquire of format version 1, which leaves the column {@code readers} as it is. */
     @Test
     void aClientOfFormat1IsExcludedUntilTheGroupEndsAndThenReplacesIt() {
-        String acquire =
-                """
+        String acquire = """
                 INSERT INTO polylock (name, owner, label, token, expires) VALUES ('a', '$OWNER', 'old', $NOW, $NOW + 60000000)
                 ON DUPLICATE KEY UPDATE token = IF(expires <= $NOW, GREATEST(token + 1, $NOW), token),
                 label = IF(expires <= $NOW, 'old', label), owner = IF(expires <= $NOW, '$OWNER', owner),
-                expires = IF(expires <= $NOW OR owner = '$OWNER', GREATEST(expires + 1, $NOW + 60000000), expires)"""
-                        .replace("$NOW", Database.NOW)
-                        .replace("$OWNER", FIRST);
+                expires = IF(expires <= $NOW OR owner = '$OWNER', GREATEST(expires + 1, $NOW + 60000000), expires)""".replace("$NOW", Database.NOW).replace("$OWNER", FIRST);
         ReaderScenarios scenarios = scenarios("");
         ReadLeases readers = scenarios.readers();
         token(readers.tryAcquireRead(first));

@@ -37,10 +37,7 @@ class MySqlRefusalsIT {
     static final Database DATABASE = new Database();
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             DROP TABLE polylock                                                    | has no table
             ALTER TABLE polylock MODIFY name VARCHAR(255) COLLATE utf8mb4_bin      | lacks the column name varbinary(1020)
             ALTER TABLE polylock DROP expires                                      | lacks the column expires bigint

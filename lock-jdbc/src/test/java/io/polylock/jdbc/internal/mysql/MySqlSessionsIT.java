@@ -106,8 +106,7 @@ class MySqlSessionsIT {
     /** In Berlin the hour from 2:00 occurs twice on that day. */
     @Test
     void theEndOfDaylightSavingTimeDoesNotMoveALease() throws SQLException {
-        DATABASE.execute(
-                """
+        DATABASE.execute("""
                 INSERT INTO mysql.time_zone (Time_zone_id, Use_leap_seconds) VALUES (9999, 'N');
                 INSERT INTO mysql.time_zone_name VALUES ('Test/Berlin', 9999);
                 INSERT INTO mysql.time_zone_transition_type VALUES (9999, 0, 7200, 1, 'CEST'), (9999, 1, 3600, 0, 'CET');

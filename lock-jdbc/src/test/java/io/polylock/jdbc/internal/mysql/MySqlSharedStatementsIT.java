@@ -244,9 +244,10 @@ class MySqlSharedStatementsIT {
 
         var answers = acquireTogether(List.of(patient("BB"), patient("Aa")));
 
-        until(Duration.ofSeconds(5), () -> DATABASE.row(
-                        "SELECT name FROM polylock WHERE name = 'Aa' FOR UPDATE SKIP LOCKED")
-                .isEmpty());
+        until(
+                Duration.ofSeconds(5),
+                () -> DATABASE.row("SELECT name FROM polylock WHERE name = 'Aa' FOR UPDATE SKIP LOCKED")
+                        .isEmpty());
         blocker.rollback();
         answers.forEach(answer -> token(answer.join()));
     }

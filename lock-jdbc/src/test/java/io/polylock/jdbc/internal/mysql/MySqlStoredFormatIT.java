@@ -37,8 +37,7 @@ class MySqlStoredFormatIT {
 
     @BeforeEach
     void createTheTableOfVersion1() {
-        DATABASE.execute(
-                """
+        DATABASE.execute("""
                 DROP TABLE polylock;
                 CREATE TABLE polylock (name VARBINARY(1020) NOT NULL PRIMARY KEY, owner VARBINARY(32) NOT NULL, label VARBINARY(1020),
                   token BIGINT NOT NULL CHECK (token < 9007199254740992), expires BIGINT NOT NULL, has_waiters TINYINT NOT NULL DEFAULT 0)

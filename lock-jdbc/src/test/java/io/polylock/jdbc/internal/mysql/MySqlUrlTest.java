@@ -12,10 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MySqlUrlTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             jdbc:mysql://me:hush@db/shop                        | add com.mysql:mysql-connector-j
             jdbc:mariadb://db:3306/shop?user=me&password=hu@sh  | add org.mariadb.jdbc:mariadb-java-client
             jdbc:mariadb://a,b/shop?password=hush               | add org.mariadb.jdbc:mariadb-java-client

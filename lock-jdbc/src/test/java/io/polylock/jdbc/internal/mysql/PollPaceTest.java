@@ -23,9 +23,10 @@ class PollPaceTest {
 
     @Test
     void pollsAreFasterOnlyWhileOtherClientsTakeTheLock() {
-        List<Runnable> ends =
-                List.of(() -> pace.acquired("a"), () -> pace.retainOnly(Set.of("b")), () -> IntStream.range(0, 15)
-                        .forEach(poll -> pace.unchanged("a")));
+        List<Runnable> ends = List.of(
+                () -> pace.acquired("a"),
+                () -> pace.retainOnly(Set.of("b")),
+                () -> IntStream.range(0, 15).forEach(poll -> pace.unchanged("a")));
         for (Runnable end : ends) {
             IntStream.range(0, 100).forEach(poll -> pace.takenByOther("a"));
             assertThat(pace.next().toMillis()).isBetween(8L, 12L);

@@ -114,8 +114,9 @@ class StalledCommitsIT {
         Firewall firewall = DATABASE.closeLater(new Firewall(DATABASE.server().url()));
         Firewall silent = DATABASE.closeLater(new Firewall(DATABASE.server().url()));
         List<LockBackend> backends = Stream.of(firewall, silent)
-                .flatMap(each -> Stream.of(Pool.values()).map(pool -> DATABASE.closeLater(pool.open(each.url(), POOL))
-                        .backend()))
+                .flatMap(each -> Stream.of(Pool.values())
+                        .map(pool ->
+                                DATABASE.closeLater(pool.open(each.url(), POOL)).backend()))
                 .toList();
         stall("AFTER_SYNC");
         backends.stream()

@@ -50,7 +50,7 @@ class AbandonedRequestsIT {
     /**
      * The two kinds of backend. The {@code lock_timeout} with which sessions of the backend's own pool start is longer than these requests.
      */
-    private enum Connections {
+    enum Connections {
         BY_URL {
             @Override
             LockBackend open() {
@@ -138,9 +138,10 @@ class AbandonedRequestsIT {
                     }
                     return unknown.size() >= 2 * POOL;
                 });
-                Eventually.until(Duration.ofSeconds(20), () -> admin.ask(
-                                "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
-                        .equals("0"));
+                Eventually.until(
+                        Duration.ofSeconds(20),
+                        () -> admin.ask("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
+                                .equals("0"));
                 contended(backend.tryAcquire(fresh(unknown.get(0).name().value())));
             } finally {
                 admin.run("ALTER SYSTEM RESET synchronous_standby_names", "SELECT pg_reload_conf()");

@@ -64,6 +64,7 @@ class AsyncRequestsIT {
 
     /** The data source hides its database, and lends a connection only when the test allows it. */
     @BeforeEach
+    @SuppressWarnings("ReferenceEquality")
     void open() {
         InvocationHandler lend = (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {

@@ -124,11 +124,7 @@ class FencedRowsIT {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '~',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             Sales.ORDERS          | ID        | sales     | orders          | id
             Sales."ORDERS"        | `Id`      | sales     | "ORDERS"        | "Id"
             my-shop.orders        | order-No  | "my-shop" | orders          | "order-No"

@@ -252,8 +252,9 @@ class ForeignDataSourcesIT {
             rowLock.setAutoCommit(false);
             query(rowLock, "SELECT name FROM public.polylock WHERE name = 'orphan' FOR UPDATE");
             assertThatThrownBy(() -> other.tryAcquire(fresh("orphan").withAnswerWithin(Duration.ofMillis(600))))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.NOT_APPLIED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED))
                     .hasMessageContaining("has the row of this lock locked by another transaction");
             assertThat(query(rowLock, "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"))
                     .isEqualTo("0");
@@ -276,8 +277,9 @@ class ForeignDataSourcesIT {
             rowLock.setAutoCommit(false);
             query(rowLock, "SELECT name FROM public.polylock WHERE name = 'slow' FOR UPDATE");
             assertThatThrownBy(() -> backend.tryAcquire(fresh("slow")))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.NOT_APPLIED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED))
                     .hasMessageContaining("has cancelled the statement");
             rowLock.rollback();
             assertCycle(backend);
@@ -352,8 +354,9 @@ class ForeignDataSourcesIT {
             assertThat(taken.isClosed()).isFalse();
             long start = System.nanoTime();
             assertThatThrownBy(() -> backend.tryAcquire(fresh(NAME).withAnswerWithin(Duration.ofMillis(300))))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.NOT_APPLIED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED))
                     .hasMessageContaining("became free in time; is the pool exhausted, or too small?");
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
         }

@@ -11,8 +11,7 @@ record Format1Client(Admin session) {
     static final String OWNER = "0123456789abcdef0123456789abcdef";
     static final String CHANNEL = "polylock_0011223344556677";
 
-    private static final String CREATE_TABLE =
-            """
+    private static final String CREATE_TABLE = """
             CREATE TABLE IF NOT EXISTS public.polylock (
                 name        text        COLLATE "C" NOT NULL,
                 owner       text,
@@ -29,24 +28,20 @@ record Format1Client(Admin session) {
             )
             """;
 
-    private static final String WHERE_HELD =
-            """
+    private static final String WHERE_HELD = """
             WHERE name = 'orders/42' AND owner IS NOT NULL AND expires_at > clock_timestamp()
               AND set_config('lock_timeout', '1500ms', true) IS NOT NULL
               AND (current_setting('synchronous_commit') IN ('on', 'remote_apply')
                    OR set_config('synchronous_commit', 'on', true) IS NOT NULL)
             """;
 
-    private static final String RENEW =
-            """
+    private static final String RENEW = """
             UPDATE "public"."polylock" AS lock
             SET expires_at = CASE WHEN owner = :owner
               THEN greatest(expires_at, clock_timestamp() + 7200000000 * interval '1 microsecond') ELSE expires_at END
-            """
-                    + WHERE_HELD + "RETURNING owner = :owner AS done";
+            """ + WHERE_HELD + "RETURNING owner = :owner AS done";
 
-    private static final String RELEASE =
-            """
+    private static final String RELEASE = """
             UPDATE "public"."polylock" AS lock
             SET waiters = CASE WHEN owner = :owner AND waiters IS NOT NULL THEN
                   (SELECT turns[2:] || turns[1]
@@ -57,16 +52,13 @@ record Format1Client(Admin session) {
                   ELSE waiters END,
                 owner = CASE WHEN owner <> :owner THEN owner END,
                 expires_at = CASE WHEN owner = :owner THEN clock_timestamp() ELSE expires_at END
-            """
-                    + WHERE_HELD
-                    + """
+            """ + WHERE_HELD + """
             RETURNING owner IS NULL AS done, waiters IS NOT NULL AS awaited, waiters = ARRAY[''::text] AS alone,
                       CASE WHEN owner IS NULL AND waiters IS NOT NULL
                         THEN pg_notify('polylock_' || split_part(waiters[cardinality(waiters)], ' ', 2), name) END
             """;
 
-    private static final String ACQUIRE =
-            """
+    private static final String ACQUIRE = """
             INSERT INTO "public"."polylock" AS lock (name, owner, label, token, acquired_at, expires_at)
             VALUES ('orders/42', :owner, 'worker-7', 1, clock_timestamp(), clock_timestamp() + interval '1 hour')
             ON CONFLICT (name) DO UPDATE
@@ -85,12 +77,10 @@ record Format1Client(Admin session) {
      * @param left an interval, negative if the lease is over
      */
     void hold(String left, String token) {
-        session.run(
-                """
+        session.run("""
                 INSERT INTO public.polylock (name, owner, label, token, acquired_at, expires_at)
                 VALUES ('orders/42', '0123456789abcdef0123456789abcdef', 'worker-7', %s, now(), now() + interval '%s')
-                """
-                        .formatted(token, left));
+                """.formatted(token, left));
     }
 
     /** Answers the owner, and nothing if the lock is held. */

@@ -218,17 +218,19 @@ class NoConnectionIT {
                 LockManager manager = LockManager.of(JdbcLockBackend.of(pool));
                 Admin admin = Admin.of(server)) {
             CompletableFuture<Lease> waiting = manager.lock("closed").acquireAsync(Duration.ofMinutes(5));
-            Eventually.until(Duration.ofSeconds(20), () -> admin.ask(
-                            "SELECT cardinality(waiters) FROM public.polylock WHERE name = 'closed'")
-                    .equals("1"));
+            Eventually.until(
+                    Duration.ofSeconds(20),
+                    () -> admin.ask("SELECT cardinality(waiters) FROM public.polylock WHERE name = 'closed'")
+                            .equals("1"));
 
             pool.close();
 
             assertThatThrownBy(() -> waiting.get(20, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
                     .cause()
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
                     .hasMessageContaining("the application has closed the data source");
             assertThat(lease.isHeld()).isTrue();
         }
@@ -296,8 +298,9 @@ class NoConnectionIT {
         try (PostgresServer own = PostgresServer.start();
                 LockManager locks = LockManager.open(own.url().replace("user=polylock", "user=postgres"))) {
             assertThatThrownBy(() -> locks.lock("job").acquire(Duration.ofSeconds(20)))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED));
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED));
         }
     }
 }

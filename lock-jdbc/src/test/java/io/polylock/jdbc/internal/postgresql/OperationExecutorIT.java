@@ -112,8 +112,9 @@ class OperationExecutorIT {
         server.pause();
         try {
             assertThatThrownBy(() -> executor.run(Deadline.in(Duration.ofMillis(200)), connection -> true))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.NOT_APPLIED));
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
         } finally {
             server.resume();
         }

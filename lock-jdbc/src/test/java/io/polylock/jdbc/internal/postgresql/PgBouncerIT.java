@@ -130,9 +130,11 @@ class PgBouncerIT {
                 failure(() -> inspection.inspect(request.name(), request.answerWithin()));
                 assertThat(batch.renewAll(List.of(request))).hasOnlyElementsOfType(RenewResult.Failed.class);
 
-                Eventually.until(Duration.ofSeconds(5), () -> migration
-                        .ask("SELECT count(*) FROM pg_locks WHERE NOT granted")
-                        .equals("0"));
+                Eventually.until(
+                        Duration.ofSeconds(5),
+                        () -> migration
+                                .ask("SELECT count(*) FROM pg_locks WHERE NOT granted")
+                                .equals("0"));
                 migration.run("COMMIT");
             }
         }
@@ -164,8 +166,9 @@ class PgBouncerIT {
     void aLoginThatTheProxyRejectsIsRefused() {
         try (LockManager locks = LockManager.open(url.replace("password=example", "password=wrong"))) {
             assertThatThrownBy(() -> locks.lock("job").acquire(Duration.ofSeconds(20)))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED));
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED));
         }
     }
 
@@ -176,8 +179,9 @@ class PgBouncerIT {
             assertThat(token(proxied.tryAcquire(request))).isPositive();
             ReleaseSignals signals = proxied.feature(ReleaseSignals.class).orElseThrow();
             assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofSeconds(5)))
-                    .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.outcome())
-                            .isEqualTo(Outcome.REFUSED))
+                    .isInstanceOfSatisfying(
+                            LockBackendException.class,
+                            e -> assertThat(e.outcome()).isEqualTo(Outcome.REFUSED))
                     .hasMessageContaining("is reached through a proxy");
             // the next subscription needs no time, because the refusal is known
             assertThatThrownBy(() -> signals.watch(request.name(), new NoOpSignalListener(), Duration.ofNanos(1)))

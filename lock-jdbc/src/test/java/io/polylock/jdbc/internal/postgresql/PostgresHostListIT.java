@@ -82,8 +82,9 @@ class PostgresHostListIT {
         }
 
         private static void awaitReadOnly(Admin admin, String value) {
-            Eventually.until(Outages.PATIENCE, () -> admin.ask("SHOW default_transaction_read_only")
-                    .equals(value));
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> admin.ask("SHOW default_transaction_read_only").equals(value));
         }
 
         @Override

@@ -65,8 +65,9 @@ class PostgresOutagesIT {
                 Pool.Client own = Pool.OWN.open(firewall.url(), 5);
                 Pool.Client foreign = Pool.APPLICATION.open(firewall.url(), 5)) {
             admin.run("ALTER SYSTEM SET default_transaction_read_only = on", "SELECT pg_reload_conf()");
-            Eventually.until(Outages.PATIENCE, () -> admin.ask("SHOW transaction_read_only")
-                    .equals("on"));
+            Eventually.until(
+                    Outages.PATIENCE,
+                    () -> admin.ask("SHOW transaction_read_only").equals("on"));
             firewall.leadTo(SERVER.url());
 
             assertAll(Stream.of(own, foreign)

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("gate")
 class PostgresPoolsIT {
 
-    private static final String SESSION =
-            """
+    private static final String SESSION = """
             SELECT concat_ws(' ', current_setting('lock_timeout'), current_setting('enable_seqscan'), current_user,
                 current_setting('transaction_read_only'), (SELECT count(*) FROM pg_listening_channels()),
                 (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()))

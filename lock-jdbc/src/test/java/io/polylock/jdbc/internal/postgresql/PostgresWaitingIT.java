@@ -100,6 +100,7 @@ class PostgresWaitingIT {
 
     @Test
     @Tag("gate")
+    @SuppressWarnings("ReferenceEquality")
     void aReleaseNotifiesOneWaitingClientAndTheClientsTakeTurns() throws Exception {
         List<LockManager> managers = new ArrayList<>();
         try (Connection listener = listening();
@@ -154,8 +155,9 @@ class PostgresWaitingIT {
             token(holder.tryAcquire(held));
             contended(first.tryAcquire(fresh("overtaken")));
 
-            Eventually.until(Duration.ofSeconds(20), () -> queryUnchecked(admin, firstWaiter)
-                    .equals(before));
+            Eventually.until(
+                    Duration.ofSeconds(20),
+                    () -> queryUnchecked(admin, firstWaiter).equals(before));
             assertThat(signals.passOn(held.name(), held.answerWithin()))
                     .as("while it is held")
                     .isFalse();
@@ -257,9 +259,10 @@ class PostgresWaitingIT {
             held.close();
             next.get(20, TimeUnit.SECONDS).close();
 
-            Eventually.until(Duration.ofSeconds(20), () -> queryUnchecked(
-                            listener, "SELECT waiters IS NULL FROM public.polylock WHERE name = 'twice'")
-                    .equals("t"));
+            Eventually.until(
+                    Duration.ofSeconds(20),
+                    () -> queryUnchecked(listener, "SELECT waiters IS NULL FROM public.polylock WHERE name = 'twice'")
+                            .equals("t"));
             assertThat(receivedBy(listener)).hasSizeLessThan(5);
         }
     }
@@ -278,8 +281,7 @@ class PostgresWaitingIT {
             LockRequest request = fresh("slow");
             assertThat(token(backend.tryAcquire(request))).isPositive();
             registerAsWaiter("slow", listener);
-            statement.execute(
-                    """
+            statement.execute("""
                     CREATE FUNCTION public.commit_slowly() RETURNS trigger LANGUAGE plpgsql
                         AS 'BEGIN PERFORM pg_sleep(0.3); RETURN NULL; END';
                     CREATE CONSTRAINT TRIGGER commit_slowly AFTER UPDATE ON public.polylock DEFERRABLE INITIALLY DEFERRED
@@ -390,9 +392,12 @@ class PostgresWaitingIT {
 
     private static void awaitWaitingClients(String name, int clients) throws SQLException {
         try (Connection admin = server.connectAsAdmin()) {
-            Eventually.until(Duration.ofSeconds(20), () -> queryUnchecked(
-                            admin, "SELECT cardinality(waiters) FROM public.polylock WHERE name = '" + name + "'")
-                    .equals(Integer.toString(clients)));
+            Eventually.until(
+                    Duration.ofSeconds(20),
+                    () -> queryUnchecked(
+                                    admin,
+                                    "SELECT cardinality(waiters) FROM public.polylock WHERE name = '" + name + "'")
+                            .equals(Integer.toString(clients)));
         }
     }
 

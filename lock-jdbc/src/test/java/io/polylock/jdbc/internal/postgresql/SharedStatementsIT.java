@@ -71,8 +71,7 @@ class SharedStatementsIT {
 
     @Test
     void oneTransactionGrantsNewReleasedAndExpiredLocksAndNoHeldOne() throws Exception {
-        admin.run(
-                """
+        admin.run("""
                 INSERT INTO public.polylock VALUES ('released', NULL, '', 9000000000000000, now(), now()),
                   ('expired', 'other', '', 9000000000000010, now(), now()), ('held', 'other', '', 1, now(), now() + interval '1 hour')
                 """);

@@ -152,9 +152,7 @@ class StoredFormatIT {
     void theRowOfALockIsThatOfFormat1(String name) {
         long token = token(backend.tryAcquire(by(OwnerToken.of(OWNER), name, HOUR)));
 
-        assertThat(
-                        session.ask(
-                                """
+        assertThat(session.ask("""
                         SELECT concat_ws(', ', name, owner, label, token, waiters IS NULL,
                                          round(extract(epoch FROM expires_at - acquired_at)))
                         FROM public.polylock
@@ -185,9 +183,7 @@ class StoredFormatIT {
     }
 
     private void assertTableOfFormat1() {
-        assertThat(
-                        session.ask(
-                                """
+        assertThat(session.ask("""
                         SELECT string_agg(concat_ws(' ', attname, format_type(atttypid, atttypmod), collname,
                                                     CASE WHEN attnotnull THEN 'NOT NULL' END), ', ' ORDER BY attnum)
                         FROM pg_attribute LEFT JOIN pg_collation AS own ON own.oid = attcollation AND collname <> 'default'

@@ -89,8 +89,9 @@ class TableCreationIT {
                         "CREATE EVENT TRIGGER disconnects ON ddl_command_start EXECUTE FUNCTION disconnect()",
                         "ALTER ROLE polylock NOLOGIN");
                 assertThatThrownBy(backend::createTable)
-                        .isInstanceOfSatisfying(LockBackendException.class, e -> assertThat(e.getSuppressed())
-                                .hasSize(1))
+                        .isInstanceOfSatisfying(
+                                LockBackendException.class,
+                                e -> assertThat(e.getSuppressed()).hasSize(1))
                         .hasMessageContaining("terminating connection");
             }
         }

@@ -82,7 +82,7 @@ final class SlotMap {
             }
             nodes.put(host(text(node, 0), port.intValue(), sender), text(node, 2));
         }
-        return nodes;
+        return Collections.unmodifiableMap(nodes);
     }
 
     private static String text(List<?> node, int position) {

@@ -110,6 +110,7 @@ final class SenderThreads implements Executor, AutoCloseable {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void serve(Duration keepAlive) {
         for (Runnable sender = next(keepAlive); sender != END; sender = next(keepAlive)) {
             sender.run();
@@ -117,7 +118,7 @@ final class SenderThreads implements Executor, AutoCloseable {
     }
 
     /** Allocates nothing once it has taken a sender, because the queue counts that as running. */
-    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+    @SuppressWarnings({"CollectionUndefinedEquality", "ReferenceEquality"}) // compares futures and END by identity
     private Runnable next(Duration keepAlive) {
         CompletableFuture<Runnable> sender = new CompletableFuture<>();
         Runnable wait = FullHeap.repeating(() -> {

@@ -144,16 +144,12 @@ public final class LockScripts {
             return forbidden and HELD_UNSIGNALLED or HELD
             """);
 
-    public static final Script ADD_WAITER = Script.of(
-            """
+    public static final Script ADD_WAITER = Script.of("""
             -- Adds a backend to the waiting list, and says whether the lock is free. Does not use the second key, the companion.
             local lock_key, waiting_key = KEYS[1], KEYS[3]
             local own_channel = ARGV[1]
             local TAKEN, FREE, FOREIGN_WAITING_LIST = 0, 1, -13
-            """,
-            LuaBlocks.READ,
-            LuaBlocks.ADD_WAITER,
-            """
+            """, LuaBlocks.READ, LuaBlocks.ADD_WAITER, """
             local failure = add_waiter(own_channel, 'rpush')
             if failure then
               return string.find(failure.err, 'WRONGTYPE', 1, true) and FOREIGN_WAITING_LIST or failure
@@ -161,15 +157,11 @@ public final class LockScripts {
             return read(lock_key) and TAKEN or FREE
             """);
 
-    public static final Script PASS_ON = Script.of(
-            """
+    public static final Script PASS_ON = Script.of("""
             -- Signals the next waiting backend if the lock is free, because the last one no longer needs it or does not respond.
             local lock_key, waiting_key = KEYS[1], KEYS[2]
             local NOT_SIGNALLED, SIGNALLED = 0, 1
-            """,
-            LuaBlocks.READ,
-            LuaBlocks.SIGNAL,
-            """
+            """, LuaBlocks.READ, LuaBlocks.SIGNAL, """
             if read(lock_key) then
               return NOT_SIGNALLED
             end
@@ -177,19 +169,15 @@ public final class LockScripts {
             return signalled and SIGNALLED or NOT_SIGNALLED
             """);
 
-    public static final Script PROBE_CHANNEL = Script.of(
-            """
+    public static final Script PROBE_CHANNEL = Script.of("""
             -- Publishes an empty message, unless the server is a replica. Returns the number of subscribers.
             local any_key, channel = KEYS[1], ARGV[1]
-            """,
-            LuaBlocks.READ,
-            """
+            """, LuaBlocks.READ, """
             read(any_key, 'getex')
             return redis.call('publish', channel, '')
             """);
 
-    private static final String READ_HOLDER =
-            """
+    private static final String READ_HOLDER = """
             read(lock_key, 'getex')
             local kind = redis.call('type', lock_key).ok
             if kind == 'none' then
@@ -199,14 +187,10 @@ public final class LockScripts {
             local found = {kind, held, redis.call('pttl', lock_key), read(companion_key)}
             """;
 
-    public static final Script INSPECT = Script.of(
-            """
+    public static final Script INSPECT = Script.of("""
             -- Returns {type, value, remaining TTL in ms, companion}, or nil if the lock is free.
             local lock_key, companion_key = KEYS[1], KEYS[2]
-            """,
-            LuaBlocks.READ,
-            READ_HOLDER,
-            "return found\n");
+            """, LuaBlocks.READ, READ_HOLDER, "return found\n");
 
     public static final Script REVOKE = Script.of(
             """
@@ -238,13 +222,10 @@ public final class LockScripts {
             return found
             """);
 
-    public static final Script COMPANIONS = Script.of(
-            """
+    public static final Script COMPANIONS = Script.of("""
             -- Returns the values of several companions, in the order of their keys.
             local companion_keys = KEYS
-            """,
-            LuaBlocks.READ,
-            """
+            """, LuaBlocks.READ, """
             local companions = {}
             for i, key in ipairs(companion_keys) do
               companions[i] = read(key)

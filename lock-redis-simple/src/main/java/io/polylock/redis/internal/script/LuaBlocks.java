@@ -13,8 +13,7 @@ final class LuaBlocks {
             "local GROUP_ID = '^(%x+) shared %x+=%d' -- matches the value of a lock that readers hold\n";
 
     /** GETEX comes last in a script that may grant, because Redis checks its memory limit only before the first write. */
-    static final String READ =
-            """
+    static final String READ = """
             -- Returns false for a missing key, and '' for a key of another type.
             -- GETEX counts as a write, so a replica refuses it and cannot answer from outdated data.
             local function read(key, command)
@@ -30,16 +29,14 @@ final class LuaBlocks {
             """;
 
     /** Sets {@code reply} for the exclusive holder {@code held}, whose remaining TTL is {@code left}. */
-    static final String HOLDER_REPLY =
-            """
+    static final String HOLDER_REPLY = """
             -- A holder that the companion does not name belongs to another program, and will not signal its release.
             local is_known = string.match(read(companion_key) or '', '^%d+ (%x+) ') == string.sub(held, 1, 8)
             local reply = is_known and left or FOREIGN_HOLDER - left
             """;
 
     /** Sets {@code now}, {@code token} and the TTL {@code left}, without a write. Needs {@code held}, the value of the lock. */
-    static final String NEXT_TOKEN =
-            """
+    static final String NEXT_TOKEN = """
             -- The fencing token is the time in microseconds, or one more than the last token if that is larger.
             -- A repeated request keeps its token, and does not shorten its TTL.
             local time = redis.call('time')
@@ -67,22 +64,18 @@ final class LuaBlocks {
             "local slack = math.min(retention / 6, 600000) -- the companion may last this much longer than needed\n";
 
     /** Needs the results of {@link #NEXT_TOKEN}, and {@code token_text}. */
-    static final String WRITE_COMPANION =
-            """
+    static final String WRITE_COMPANION = """
             local companion_ttl = string.format('%.0f', math.max(left, math.ceil((token - now) / 1000)) + retention)
             redis.call('set', companion_key, token_text .. ' ' .. string.sub(owner, 1, 8) .. ' ' .. label, 'px', companion_ttl)
             """;
 
-    static final String GRANT =
-            """
+    static final String GRANT = """
             -- The companion is written first, so a refusal of the second write only leaves a gap in the tokens.
             local token_text = string.format('%.0f', token)
-            """
-                    + WRITE_COMPANION + "redis.call('set', lock_key, owner, 'px', left)\n";
+            """ + WRITE_COMPANION + "redis.call('set', lock_key, owner, 'px', left)\n";
 
     /** Needs {@link #SLACK}. Sets {@code ttl_number}. */
-    static final String EXTEND_COMPANIONS =
-            """
+    static final String EXTEND_COMPANIONS = """
             -- Each companion must outlast its lease by the retention. The slack saves most renewals this write.
             local ttl_number, extended = tonumber(ttl), false
             for i = 2, #KEYS, 2 do
@@ -100,8 +93,7 @@ final class LuaBlocks {
             "local spare_ttl = math.min(retention / 2, 600000) -- the companion may keep this much of an unused TTL\n";
 
     /** Needs {@link #SPARE_TTL} and {@code unused_ttl}. */
-    static final String SHORTEN_COMPANION =
-            """
+    static final String SHORTEN_COMPANION = """
             -- A lease that ends early shortens its companion. An error there must not change the reply about the lock.
             if unused_ttl > spare_ttl and companion_key then
               pcall(function()
@@ -115,15 +107,12 @@ final class LuaBlocks {
             end
             """;
 
-    static final String DELETE =
-            """
+    static final String DELETE = """
             local unused_ttl = redis.call('pttl', lock_key)
             redis.call('del', lock_key)
-            """
-                    + SPARE_TTL + SHORTEN_COMPANION;
+            """ + SPARE_TTL + SHORTEN_COMPANION;
 
-    static final String ADD_WAITER =
-            """
+    static final String ADD_WAITER = """
             -- Adds a channel to the waiting list by RPUSH or LPUSH, unless it is there. Returns false, or the error of Redis.
             local function add_waiter(channel, push)
               local waiting = redis.pcall('lrange', waiting_key, 0, -1)
@@ -145,8 +134,7 @@ final class LuaBlocks {
             end
             """;
 
-    static final String SIGNAL =
-            """
+    static final String SIGNAL = """
             -- Publishes the release to the first channel of the list that has a subscriber, and removes the channels up to it.
             -- own is the caller's channel if it waits too. It is the last choice and moves to the end, so that backends take turns.
             -- Returns whether a missing permission prevented the message, and the channel of the list that has received it.
@@ -185,8 +173,7 @@ final class LuaBlocks {
             """;
 
     /** Includes {@link #SIGNAL}. */
-    static final String SIGNAL_ALL = SIGNAL
-            + """
+    static final String SIGNAL_ALL = SIGNAL + """
 
             -- Publishes to all channels, and keeps the list. Without the permission to read the list, signals only the first.
             local function signal_all(list)

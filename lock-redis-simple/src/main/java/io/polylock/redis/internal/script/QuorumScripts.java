@@ -9,8 +9,7 @@ import java.util.List;
 /** The Lua text of the scripts that a quorum runs on its nodes. The rules of {@link LockScripts} apply. */
 final class QuorumScripts {
 
-    private static final String INCARNATION =
-            """
+    private static final String INCARNATION = """
             local FOREIGN_INCARNATION = -12
 
             local function text(number)
@@ -71,15 +70,11 @@ final class QuorumScripts {
             """)
             .withLeaseReply(List.class::isInstance);
 
-    static final Script READ_INCARNATION = Script.of(
-            """
+    static final Script READ_INCARNATION = Script.of("""
             -- Returns {incarnation id, its age in us, the clock in us} as text. First stores a new start time, unless that is empty.
             local incarnation_key = KEYS[1]
             local new_start, new_id = ARGV[1], ARGV[2]
-            """,
-            LuaBlocks.READ,
-            INCARNATION,
-            """
+            """, LuaBlocks.READ, INCARNATION, """
             local time = redis.call('time')
             local now = time[1] * 1000000 + time[2]
             local id, since = incarnation(incarnation_key, new_id, now)
@@ -131,8 +126,7 @@ final class QuorumScripts {
                     "return CONFIRMED\n")
             .withLeaseReply(reply -> reply.equals(1L));
 
-    static final Script EXCHANGE = Script.of(
-            """
+    static final Script EXCHANGE = Script.of("""
             -- Stores the settings of a client of the quorum. Returns those that it replaces, or nil.
             local settings_key, settings, ttl = KEYS[1], ARGV[1], ARGV[2]
 

@@ -13,21 +13,18 @@ import io.polylock.redissupport.internal.ReaderGroups;
 final class ReadScripts {
 
     /** Reads the group, if {@code held} is one. */
-    private static final String GROUP = LuaBlocks.GROUP_ID
-            + """
+    private static final String GROUP = LuaBlocks.GROUP_ID + """
             local group = held and string.match(held, GROUP_ID)
             local entries = group and held or ''
             """;
 
-    private static final String STORE =
-            """
+    private static final String STORE = """
             local function store(members, expiry)
               redis.call('set', lock_key, group .. ' shared ' .. members, 'pxat', expiry)
             end
             """;
 
-    private static final String COMPANION =
-            """
+    private static final String COMPANION = """
             local function companion()
               return read(companion_key)
             end
@@ -36,8 +33,7 @@ final class ReadScripts {
     private static final String READ_FOR_WRITE =
             "local held = read(lock_key, 'getex') -- after this first write, a full server accepts SET";
 
-    private static final String REQUIRE_MEMBER =
-            """
+    private static final String REQUIRE_MEMBER = """
             if not own then
               return held and OTHER_OWNER or ABSENT
             end
@@ -124,16 +120,11 @@ final class ReadScripts {
             STORE,
             ReaderGroups.MEMBERS,
             REQUIRE_MEMBER,
-            block(
-                    "if #others > 0 then",
-                    LuaBlocks.SPARE_TTL,
-                    """
+            block("if #others > 0 then", LuaBlocks.SPARE_TTL, """
             store_members()
             local unused_ttl = own - last
             retention = retention + last - millis
-            """,
-                    LuaBlocks.SHORTEN_COMPANION,
-                    "return HELD"),
+            """, LuaBlocks.SHORTEN_COMPANION, "return HELD"),
             LuaBlocks.DELETE,
             LuaBlocks.SIGNAL_ALL,
             "return signal_all(waiting_key) and HELD_UNSIGNALLED or HELD\n");

@@ -184,9 +184,10 @@ public final class RedisErrors {
      * connection to its pool is suppressed too, but is no cause.
      */
     private static Optional<Throwable> causeOf(Throwable failure) {
-        return Optional.ofNullable(failure.getCause()).or(() -> Arrays.stream(failure.getSuppressed())
-                .filter(each -> failure instanceof JedisException
-                        && !String.valueOf(each.getMessage()).startsWith("Could not return"))
-                .findFirst());
+        return Optional.ofNullable(failure.getCause())
+                .or(() -> Arrays.stream(failure.getSuppressed())
+                        .filter(each -> failure instanceof JedisException
+                                && !String.valueOf(each.getMessage()).startsWith("Could not return"))
+                        .findFirst());
     }
 }

@@ -7,10 +7,7 @@ import io.polylock.redissupport.internal.ScanPage;
 final class ScanScripts {
 
     /** Lists locks. An entry has only the first characters of the value, unless that is a group of readers. */
-    static final Script SCAN = Script.of(
-            ScanPage.script(
-                    LuaBlocks.GROUP_ID
-                            + """
+    static final Script SCAN = Script.of(ScanPage.script(LuaBlocks.GROUP_ID + """
             local kind = redis.call('type', key).ok
             local value = kind == 'string' and redis.call('getrange', key, 0, 63)
             if value and string.find(value, GROUP_ID) then

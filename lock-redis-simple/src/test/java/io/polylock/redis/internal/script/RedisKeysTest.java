@@ -129,7 +129,8 @@ public class RedisKeysTest {
         ScriptCalls calls = new ScriptCalls(new RedisKeys("lock:", Retention.DEFAULT));
 
         assertThat(calls.scan("0", 10).keys()).isNotEmpty();
-        assertThat(calls.scanKeys(4_711, "0", 10).keys()).singleElement().satisfies(key -> assertThat(Slots.of(key))
-                .isEqualTo(4_711));
+        assertThat(calls.scanKeys(4_711, "0", 10).keys())
+                .singleElement()
+                .satisfies(key -> assertThat(Slots.of(key)).isEqualTo(4_711));
     }
 }

@@ -96,6 +96,7 @@ public final class BrokenConnections {
         return oldest != null && (oldest.isExecuted() || hasParameters(oldest, parameters));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static boolean hasParameters(QueueCommand command, Object[] parameters) {
         if (command instanceof CommandsData batch) {
             return hasParameters(batch.getCommands().get(0), parameters);

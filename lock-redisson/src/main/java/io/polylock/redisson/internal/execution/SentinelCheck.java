@@ -101,9 +101,10 @@ public final class SentinelCheck {
 
     /** Redisson does not need the command, so a user of the sentinels may lack the privilege to it. */
     private boolean isForbidden(Poll poll) {
-        boolean forbidden = poll.answers.stream().anyMatch(answer -> answer.handle((view, failure) -> failure != null
-                        && RedissonErrors.of(serverName, failure).outcome() == Outcome.REFUSED)
-                .getNow(false));
+        boolean forbidden = poll.answers.stream()
+                .anyMatch(answer -> answer.handle((view, failure) -> failure != null
+                                && RedissonErrors.of(serverName, failure).outcome() == Outcome.REFUSED)
+                        .getNow(false));
         if (forbidden) {
             log.warn("after a failover, the old master of " + serverName
                     + " may grant locks until Redisson's next scan: the"

@@ -160,12 +160,7 @@ public final class LockScripts {
             """);
 
     private static final String FIND_HOLDER = String.join(
-            "\n",
-            LuaBlocks.GROUP_SUFFIX,
-            LuaBlocks.WRITE_NOTHING,
-            LuaBlocks.COMPANION,
-            LuaBlocks.KIND,
-            """
+            "\n", LuaBlocks.GROUP_SUFFIX, LuaBlocks.WRITE_NOTHING, LuaBlocks.COMPANION, LuaBlocks.KIND, """
             write_nothing()
             if kind == 'none' then
               return false
@@ -178,24 +173,19 @@ public final class LockScripts {
             end
             """);
 
-    public static final LuaScript INSPECT = LuaScript.of(
-            """
+    public static final LuaScript INSPECT = LuaScript.of("""
             -- Returns {type, owner, TTL in ms, companion, entries}, or nil if the lock is free.
             -- The owner is empty if the object is no lock. The entries are those of a group of readers, if the user may read them.
             local lock_key, companion_key = KEYS[1], KEYS[2]
-            """,
-            FIND_HOLDER,
-            "return found\n");
+            """, FIND_HOLDER, "return found\n");
 
-    static final LuaScript REVOKE = LuaScript.of(
-            """
+    static final LuaScript REVOKE =
+            LuaScript.of("""
             -- Deletes a lock whose owner begins with a prefix, which may be empty. Deletes only a record with the form of an RLock.
             -- Returns the same as inspect.lua, and nil also for another owner.
             local lock_key, companion_key = KEYS[1], KEYS[2]
             local publish, channel, retention, owner_prefix = ARGV[1], ARGV[2], tonumber(ARGV[3]), ARGV[4]
-            """,
-            FIND_HOLDER,
-            """
+            """, FIND_HOLDER, """
             if string.sub(holder, 1, #owner_prefix) ~= owner_prefix then
               return false
             end
@@ -203,18 +193,14 @@ public final class LockScripts {
               return found
             end
             redis.call('del', lock_key)
-            """,
-            LuaBlocks.SHORTEN_COMPANION,
-            LuaBlocks.SIGNAL,
-            """
+            """, LuaBlocks.SHORTEN_COMPANION, LuaBlocks.SIGNAL, """
             signal(publish, channel)
             return found
             """);
 
     static final LuaScript SCAN = LuaScript.of(ScanPage.SCAN_KEYS);
 
-    static final LuaScript CHECK_CHANNEL = LuaScript.of(
-            """
+    static final LuaScript CHECK_CHANNEL = LuaScript.of("""
             -- Says whether the user may subscribe to the channel of a lock, and to one that only a rule for all locks permits.
             -- Servers before Redis 7 cannot tell, and return ALL_PERMITTED.
             local subscribe, lock_channel, any_channel = ARGV[1], ARGV[2], ARGV[3]

@@ -13,16 +13,14 @@ final class LuaBlocks {
     static final String KIND = "local kind = redis.call('type', lock_key).ok\n";
 
     /** Needs {@link #KIND}. */
-    static final String IS_HELD_BY =
-            """
+    static final String IS_HELD_BY = """
             local function is_held_by(field)
               return kind == 'hash' and redis.call('hexists', lock_key, field) == 1
             end
             """;
 
     /** A script that may grant calls it last, because Redis checks {@code maxmemory} only before the first write. */
-    static final String WRITE_NOTHING =
-            """
+    static final String WRITE_NOTHING = """
             -- Deletes a field that does not exist. A replica refuses that, so it cannot answer from outdated data.
             local function write_nothing()
               local done = redis.pcall('hdel', lock_key, 'polylock\\3')
@@ -33,8 +31,7 @@ final class LuaBlocks {
             """;
 
     /** Needs {@link #KIND}. */
-    static final String REMAINING_TTL =
-            """
+    static final String REMAINING_TTL = """
             -- An object without an expiry is no lock, and the reply is then a list with its type.
             local function remaining_ttl()
               local left = redis.call('pttl', lock_key)
@@ -42,8 +39,7 @@ final class LuaBlocks {
             end
             """;
 
-    static final String HOLDER_REPLY = REMAINING_TTL
-            + """
+    static final String HOLDER_REPLY = REMAINING_TTL + """
 
             -- A hash with one field is a lease or an RLock, which both signal their release.
             local function holder_reply()
@@ -53,8 +49,7 @@ final class LuaBlocks {
             end
             """;
 
-    static final String COMPANION =
-            """
+    static final String COMPANION = """
             -- Returns "token owner label" of the last grant, false for a missing key, and '' for a key of another type.
             local function companion()
               local value = redis.pcall('get', companion_key)
@@ -69,15 +64,13 @@ final class LuaBlocks {
             "local GROUP_SUFFIX = '-0000-0000-0000-000000000000:0' -- follows the id in the field of a group of readers\n";
 
     /** Sets {@code is_group}. Takes the id from the companion, because a user of plain locks may lack HLEN and HKEYS. */
-    static final String IS_GROUP = GROUP_SUFFIX
-            + """
+    static final String IS_GROUP = GROUP_SUFFIX + """
             local group = string.match(companion() or '', '^%d+ (%x+) readers')
             local is_group = group and is_held_by(group .. GROUP_SUFFIX)
             """;
 
     /** Sets the token, and the TTLs {@code left} and {@code keep}, without a write. Needs {@code again}: whether the owner has the lock. */
-    static final String NEXT_TOKEN =
-            """
+    static final String NEXT_TOKEN = """
             -- The fencing token is the time in microseconds, or one more than the last token if that is larger.
             -- A repeated request keeps its token, and does not shorten its TTL.
             local time = redis.call('time')
@@ -104,8 +97,7 @@ final class LuaBlocks {
             end
             """;
 
-    static final String GRANT =
-            """
+    static final String GRANT = """
             -- The companion is written first, so a refusal of a later write only leaves a gap in the tokens.
             redis.call('set', companion_key, token_text .. ' ' .. string.sub(owner, 1, 8) .. ' ' .. label, 'px', keep)
             redis.call('hset', lock_key, owner, '1')
@@ -139,12 +131,9 @@ final class LuaBlocks {
             local function with_replicas(answer)
               return replicas and {answer, replicas} or answer
             end
-            """
-                    .replace("WITH_REPLICAS", WITH_REPLICAS)
-                    .replace("ON_MASTER", ON_MASTER);
+            """.replace("WITH_REPLICAS", WITH_REPLICAS).replace("ON_MASTER", ON_MASTER);
 
-    static final String EXTEND_COMPANIONS =
-            """
+    static final String EXTEND_COMPANIONS = """
             -- Each companion must outlast its lease by the retention. It gets a little more, which saves most renewals this write.
             local keep, extended = ttl + retention, false
             for i = 2, #KEYS, 2 do
@@ -158,8 +147,7 @@ final class LuaBlocks {
             """;
 
     /** The retention counts from now, or from the time that the token stands for, whichever is later. */
-    static final String SHORTEN_COMPANION =
-            """
+    static final String SHORTEN_COMPANION = """
             -- A lease that ends much earlier than its TTL shortens its companion. An error there must not change the reply about the lock.
             local companion_ttl = redis.pcall('pttl', companion_key)
             if type(companion_ttl) == 'number' and companion_ttl > retention + math.min(retention / 2, 900000) then
@@ -176,8 +164,7 @@ final class LuaBlocks {
             end
             """;
 
-    static final String SIGNAL =
-            """
+    static final String SIGNAL = """
             -- Publishes the release, unless the command is empty. Returns the number of receivers, or the error of Redis.
             local function signal(command, to)
               return command == '' and 0 or redis.pcall(command, to, '0')

@@ -17,12 +17,8 @@ public final class ReadScripts {
     /** The reply of RELEASE if the caller was the last member. */
     public static final long GROUP_ENDED = 2;
 
-    private static final String GROUP = String.join(
-            "\n",
-            LuaBlocks.GROUP_SUFFIX,
-            LuaBlocks.WRITE_NOTHING,
-            LuaBlocks.KIND,
-            """
+    private static final String GROUP =
+            String.join("\n", LuaBlocks.GROUP_SUFFIX, LuaBlocks.WRITE_NOTHING, LuaBlocks.KIND, """
             -- Reads a free lock too, so that a user who lacks the permissions for the release gets no grant.
             local group, entries = false, ''
             if (kind == 'hash' or kind == 'none') and redis.call('hlen', lock_key) <= 1 then
@@ -34,8 +30,7 @@ public final class ReadScripts {
             end
             """);
 
-    private static final String STORE =
-            """
+    private static final String STORE = """
             -- The first PEXPIREAT fails before HSET could create a lock that never expires. After it, a full server accepts the HSET.
             local function store(members, expiry)
               redis.call('pexpireat', lock_key, expiry)

@@ -161,10 +161,11 @@ public final class QuorumAcquire {
     private CompletableFuture<Acquisition> afterConfirmations(
             TokenPlan plan, Answers<Vote.Join> votes, Answers<Vote.Confirmation> answers) {
         Map<QuorumNode, LockBackendException> faults = new LinkedHashMap<>(answers.failures());
-        answers.received().forEach((node, answer) -> faultIn(answer).ifPresent(why -> {
-            node.health().refused(why);
-            faults.put(node, new LockBackendException(Outcome.NOT_APPLIED, why));
-        }));
+        answers.received()
+                .forEach((node, answer) -> faultIn(answer).ifPresent(why -> {
+                    node.health().refused(why);
+                    faults.put(node, new LockBackendException(Outcome.NOT_APPLIED, why));
+                }));
         if (TokenPlan.isConfirmed(answers.received().values(), rules)) {
             return granted(OptionalLong.of(plan.token()));
         }

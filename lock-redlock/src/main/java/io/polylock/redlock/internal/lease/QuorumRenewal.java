@@ -81,9 +81,9 @@ public final class QuorumRenewal {
                 .orElse(Duration.ZERO);
         Map<QuorumNode, List<CompletableFuture<Ownership>>> batches = new ConcurrentHashMap<>();
         List<CompletableFuture<OwnershipCount>> counts = IntStream.range(0, allowed.size())
-                .mapToObj(i ->
-                        renewAndRegain(allowed.get(i).withAnswerWithin(limit), (node, left) -> batches.computeIfAbsent(
-                                        node, first -> node.renewAll(allowed, left))
+                .mapToObj(i -> renewAndRegain(
+                        allowed.get(i).withAnswerWithin(limit),
+                        (node, left) -> batches.computeIfAbsent(node, first -> node.renewAll(allowed, left))
                                 .get(i)))
                 .toList();
         Futures.awaitAll(counts, quorum.clock(), limit.plus(Round.OVERRUN.multipliedBy(2)));
@@ -126,8 +126,9 @@ public final class QuorumRenewal {
     }
 
     public void nodeIsBack() {
-        List.copyOf(withoutANode.keySet()).forEach(owner -> Optional.ofNullable(withoutANode.remove(owner))
-                .ifPresent(Runnable::run));
+        List.copyOf(withoutANode.keySet())
+                .forEach(
+                        owner -> Optional.ofNullable(withoutANode.remove(owner)).ifPresent(Runnable::run));
     }
 
     /**

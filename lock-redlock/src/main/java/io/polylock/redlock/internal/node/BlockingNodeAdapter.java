@@ -46,9 +46,12 @@ public final class BlockingNodeAdapter implements AsyncQuorumMember {
 
     @Override
     public CompletionStage<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
-        return start(request, limited -> backend.feature(QuorumMember.class)
-                .map(member -> member.join(limited, giver))
-                .orElseGet(() -> acquire(limited, giver) instanceof Acquisition.Contended no ? no : PLAIN_GRANT));
+        return start(
+                request,
+                limited -> backend.feature(QuorumMember.class)
+                        .map(member -> member.join(limited, giver))
+                        .orElseGet(
+                                () -> acquire(limited, giver) instanceof Acquisition.Contended no ? no : PLAIN_GRANT));
     }
 
     private Acquisition acquire(LockRequest request, Optional<OwnerToken> giver) {

@@ -47,6 +47,7 @@ public final class QuorumNode {
             SettingsComparison settings,
             Runnable whenNodeIsBack) {}
 
+    @SuppressWarnings("ReferenceEquality")
     public QuorumNode(int number, LockBackend backend, Shared shared) {
         this.number = number;
         this.backend = backend;

@@ -9,7 +9,7 @@ public final class RuleId {
     /** Orders ids by their group, and then by their number. */
     public static final Comparator<String> ORDER = Comparator.<String, String>comparing(
                     id -> id.replaceFirst("-.*", ""))
-            .thenComparing(String::length)
+            .thenComparingInt(String::length)
             .thenComparing(Comparator.naturalOrder());
 
     private RuleId() {}

@@ -73,8 +73,9 @@ public final class RunSummary implements BeforeAllCallback, TestWatcher, AfterAl
     }
 
     private static void add(Map<String, Set<String>> groups, String group, ExtensionContext test) {
-        ruleOf(test).ifPresent(rule -> groups.computeIfAbsent(group, unused -> new TreeSet<>(RuleId.ORDER))
-                .add(rule));
+        ruleOf(test)
+                .ifPresent(rule -> groups.computeIfAbsent(group, unused -> new TreeSet<>(RuleId.ORDER))
+                        .add(rule));
     }
 
     /** Empty for a further test of the harness. */

@@ -242,6 +242,7 @@ public final class FaultyBackend implements LockBackend {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         if (hidden.contains(type) || type == AsyncQuorumMember.class) { // its requests would bypass the faults
             return Optional.empty();

@@ -10,10 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreAddressTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             redis://localhost                        | localhost:6379    | redis://127.0.0.1:9
             REDIS://:a%40b@10.0.0.1:7000/2?pool=4    | 10.0.0.1:7000     | REDIS://:a%40b@127.0.0.1:9/2?pool=4
             valkey://[::1]:6380                      | [::1]:6380        | valkey://127.0.0.1:9

@@ -50,8 +50,8 @@ public final class BeanListing implements Function<String, List<String>> {
     public List<String> apply(String configuration) {
         List<String> lines = new ArrayList<>();
         SpringApplication application = new SpringApplication(Root.class);
-        application.setApplicationContextFactory(
-                ApplicationContextFactory.of(() -> new AnnotationConfigApplicationContext() {
+        application.setApplicationContextFactory(ApplicationContextFactory.of(() ->
+                new AnnotationConfigApplicationContext() {
                     @Override
                     protected void initMessageSource() {
                         Stream.of(getBeanDefinitionNames())

@@ -45,10 +45,11 @@ class SameBeansIT {
         List<Stack> stacks = lines.stream().flatMap(List::stream).toList();
         resolve(stacks);
         run(lines.stream().map(this::listingCommand).toList());
-        return stacks.stream().flatMap(stack -> configurations(stack).stream()
-                .map(configuration -> DynamicTest.dynamicTest(
-                        stack.id() + " " + configuration.replaceAll(".*[.$]", ""),
-                        () -> compare(stack, configuration))));
+        return stacks.stream()
+                .flatMap(stack -> configurations(stack).stream()
+                        .map(configuration -> DynamicTest.dynamicTest(
+                                stack.id() + " " + configuration.replaceAll(".*[.$]", ""),
+                                () -> compare(stack, configuration))));
     }
 
     private void compare(Stack stack, String configuration) throws IOException {

@@ -20,6 +20,7 @@ final class FailureFormatter {
     private FailureFormatter() {}
 
     /** The reason why a rule failed, without secrets. */
+    @SuppressWarnings("ReferenceEquality")
     static RuleOutcome.Failed failed(Throwable failure, SecretFilter secrets) {
         List<String> reason = new ArrayList<>(lines(message(failure), secrets));
         Throwable innermost = failure;

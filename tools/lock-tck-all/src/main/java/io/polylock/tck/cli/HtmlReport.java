@@ -81,14 +81,17 @@ final class HtmlReport {
     }
 
     private static DomContent summary(Map<String, String> summary) {
-        return dl(each(summary.entrySet(), count -> div(dt(count.getKey()), dd(count.getValue()))
-                        .withClass(count.getValue().equals("0") ? "none" : cssClass(count.getKey()))))
+        return dl(each(
+                        summary.entrySet(),
+                        count -> div(dt(count.getKey()), dd(count.getValue()))
+                                .withClass(count.getValue().equals("0") ? "none" : cssClass(count.getKey()))))
                 .withClass("summary");
     }
 
     private static DomContent notes(Map<String, String> notes) {
-        return each(notes.entrySet(), note -> p(b(note.getKey()), text(": " + note.getValue()))
-                .withClass("note"));
+        return each(
+                notes.entrySet(),
+                note -> p(b(note.getKey()), text(": " + note.getValue())).withClass("note"));
     }
 
     private DomContent failures(Report report) {
@@ -101,8 +104,9 @@ final class HtmlReport {
         return section(
                         h3(rule.id()),
                         p(rule.sentence()),
-                        each(specification.intent(rule).stream().toList(), intent -> p("Why: " + intent)
-                                .withClass("intent")),
+                        each(
+                                specification.intent(rule).stream().toList(),
+                                intent -> p("Why: " + intent).withClass("intent")),
                         pre(String.join("\n", failed.reason())),
                         iff(!failed.trace().isEmpty(), trace(failed.trace())))
                 .withClass("failure");

@@ -33,7 +33,7 @@ final class SecretFilter {
     /** Collects the secrets of a URL: the URL itself, its passwords, and options whose names suggest a secret. */
     static SecretFilter of(String text, BackendUrl url) {
         TreeSet<String> secrets =
-                new TreeSet<>(Comparator.comparing(String::length).reversed().thenComparing(secret -> secret));
+                new TreeSet<>(Comparator.comparingInt(String::length).reversed().thenComparing(secret -> secret));
         url.password()
                 .or(url::user)
                 .ifPresent(secrets::add); // a user without a password may be a password whose colon is missing

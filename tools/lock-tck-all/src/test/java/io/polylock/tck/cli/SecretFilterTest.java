@@ -12,10 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SecretFilterTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             redis://:s3cret@host               | wrong s3cret for host                | wrong … for host
             redis://joe:a%40b@host             | a@b or a%40b                         | … or …
             redis://s3cret@host                | denied: s3cret                       | denied: …

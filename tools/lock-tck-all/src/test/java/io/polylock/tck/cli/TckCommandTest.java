@@ -150,10 +150,7 @@ class TckCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             memory:x --nope                        | Unknown option: '--nope'
             --rules ACQ                            | Missing required parameter: 'URL'
             nonsense                               | a lock URL must start with a scheme

@@ -156,12 +156,11 @@ record MethodCall(int opcode, String owner, String name, String descriptor, Set<
             if (factory.getOwner().endsWith("/LambdaMetafactory")
                     && constants[1] instanceof Handle body
                     && body.getTag() != Opcodes.H_NEWINVOKESPECIAL) {
-                int opcode =
-                        switch (body.getTag()) {
-                            case Opcodes.H_INVOKESTATIC -> Opcodes.INVOKESTATIC;
-                            case Opcodes.H_INVOKESPECIAL -> Opcodes.INVOKESPECIAL;
-                            default -> Opcodes.INVOKEVIRTUAL;
-                        };
+                int opcode = switch (body.getTag()) {
+                    case Opcodes.H_INVOKESTATIC -> Opcodes.INVOKESTATIC;
+                    case Opcodes.H_INVOKESPECIAL -> Opcodes.INVOKESPECIAL;
+                    default -> Opcodes.INVOKEVIRTUAL;
+                };
                 Set<Integer> captured = beanInLast(Type.getArgumentTypes(descriptor).length);
                 calls.add(new MethodCall(opcode, body.getOwner(), body.getName(), body.getDesc(), captured));
             }

@@ -68,11 +68,13 @@ public final class SelfCalls {
 
     public void warn() {
         types.values()
-                .forEach(type -> ifReadable(type, () -> callersIn(type)
-                        .forEach(caller -> ifReadable(caller, () -> {
-                            followed.clear();
-                            follow(caller, callOf(caller, Set.of(0)));
-                        }))));
+                .forEach(type -> ifReadable(
+                        type,
+                        () -> callersIn(type)
+                                .forEach(caller -> ifReadable(caller, () -> {
+                                    followed.clear();
+                                    follow(caller, callOf(caller, Set.of(0)));
+                                }))));
     }
 
     /** A native image has no class files, and ASM may not understand those of a later Java. */

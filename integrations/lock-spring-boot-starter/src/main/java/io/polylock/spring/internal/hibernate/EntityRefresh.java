@@ -246,6 +246,7 @@ final class EntityRefresh {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void update(LoadedEntity entity, Object copy) {
         List<Object> before = entity.mutableParts();
         entity.update(copy);

@@ -45,6 +45,7 @@ record LoadedCollection(LoadedEntity owner, PersistentCollection<?> instance, Co
     }
 
     /** Returns false if the caller has changed or replaced the collection, or if it is an array, whose length is fixed. */
+    @SuppressWarnings("ReferenceEquality")
     boolean canReload() {
         return instance instanceof AbstractPersistentCollection
                 && owner.persister().getPropertyValue(owner.instance(), path()) == instance

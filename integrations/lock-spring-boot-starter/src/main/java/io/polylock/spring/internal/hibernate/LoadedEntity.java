@@ -49,6 +49,7 @@ record LoadedEntity(SessionImplementor session, Object instance, EntityEntry ent
     }
 
     /** Returns true if the session has a value that {@link #differences} ignores. */
+    @SuppressWarnings("ReferenceEquality")
     boolean hasUncomparedValue(Object copy) {
         Type[] types = persister().getPropertyTypes();
         Object[] known = known();

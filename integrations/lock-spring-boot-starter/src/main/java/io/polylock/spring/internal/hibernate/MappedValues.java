@@ -39,6 +39,7 @@ record MappedValues(SessionImplementor session) {
     record Element(@Nullable Object index, Object value) {}
 
     /** Returns true if a column with the value {@code known} reads as {@code stored}. Ignores what is not {@link #isComparable}. */
+    @SuppressWarnings("ReferenceEquality")
     boolean same(Type type, @Nullable Object known, @Nullable Object stored) {
         if (known == stored || type.isCollectionType() || !isComparable(known) || !isComparable(stored)) {
             return true;
@@ -56,6 +57,7 @@ record MappedValues(SessionImplementor session) {
     }
 
     /** Returns false for a stream, which a comparison would consume, and for a lazy attribute that is not loaded. */
+    @SuppressWarnings("ReferenceEquality")
     static boolean isComparable(@Nullable Object value) {
         return !(value instanceof Blob || value instanceof Clob || value == LazyPropertyInitializer.UNFETCHED_PROPERTY);
     }

@@ -81,11 +81,13 @@ public record LockedDeclaration(Class<?> beanType, Method method, List<MergedAnn
 
     /** Returns true if the caller has each lock of this method: the same name and key expression, in a mode that suffices. */
     public boolean isCoveredBy(LockedDeclaration caller) {
-        return annotations.stream().map(MergedAnnotation::synthesize).allMatch(needed -> caller.annotations.stream()
+        return annotations.stream()
                 .map(MergedAnnotation::synthesize)
-                .anyMatch(held -> held.value().equals(needed.value())
-                        && held.key().equals(needed.key())
-                        && (held.mode() == LockMode.WRITE || needed.mode() == LockMode.READ)));
+                .allMatch(needed -> caller.annotations.stream()
+                        .map(MergedAnnotation::synthesize)
+                        .anyMatch(held -> held.value().equals(needed.value())
+                                && held.key().equals(needed.key())
+                                && (held.mode() == LockMode.WRITE || needed.mode() == LockMode.READ)));
     }
 
     public InvalidSetupException noEffect(String reason, String remedy) {

@@ -62,13 +62,12 @@ public enum ResultKind {
             return MONO;
         }
         ResolvableType type = ResolvableType.forMethodReturnType(method, beanType);
-        ResultKind kind =
-                switch (type.toClass().getName()) {
-                    case "java.util.concurrent.CompletableFuture", "java.util.concurrent.CompletionStage" -> FUTURE;
-                    case "reactor.core.publisher.Mono" -> MONO;
-                    case "reactor.core.publisher.Flux", "org.reactivestreams.Publisher" -> FLUX;
-                    default -> VALUE;
-                };
+        ResultKind kind = switch (type.toClass().getName()) {
+            case "java.util.concurrent.CompletableFuture", "java.util.concurrent.CompletionStage" -> FUTURE;
+            case "reactor.core.publisher.Mono" -> MONO;
+            case "reactor.core.publisher.Flux", "org.reactivestreams.Publisher" -> FLUX;
+            default -> VALUE;
+        };
         ResolvableType value = kind == VALUE ? type : type.getGeneric();
         boolean bodyRunsUnderLock = kind == MONO
                 && value.toClass().getName().equals("org.springframework.http.ResponseEntity")

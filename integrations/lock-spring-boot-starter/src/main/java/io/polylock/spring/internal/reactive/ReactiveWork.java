@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
  */
 final class ReactiveWork {
 
-    private enum MethodState {
+    enum MethodState {
         NOT_STARTED,
         IN_TRANSACTION,
         WITHOUT_TRANSACTION,

@@ -7,10 +7,9 @@ import io.polylock.spring.internal.call.HeldLocks;
 import io.polylock.spring.internal.call.LockedCall;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +37,7 @@ final class SubscriberLeases {
     private final List<HeldLocks> held;
 
     @GuardedBy("this")
-    private final Map<CompletableFuture<?>, Set<String>> nestedCalls = new HashMap<>();
+    private final IdentityHashMap<CompletableFuture<?>, Set<String>> nestedCalls = new IdentityHashMap<>();
 
     @GuardedBy("this")
     private boolean closed;

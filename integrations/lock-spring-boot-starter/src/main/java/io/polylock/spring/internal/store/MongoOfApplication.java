@@ -117,12 +117,14 @@ public final class MongoOfApplication {
 
     /** Leaves out the default of Spring Boot, whose database "test" the application has not chosen. */
     private Optional<ConnectionString> connectionString() {
-        return type(DETAILS_OF_BOOT_4).or(() -> type(DETAILS_OF_BOOT_3)).flatMap(type -> Optional.<Object>ofNullable(
-                        beans.getBeanProvider(type).getIfUnique())
-                .filter(details -> environment.containsProperty(PREFIX + ".uri")
-                        || !details.getClass().getSimpleName().equals("PropertiesMongoConnectionDetails"))
-                .map(details -> (ConnectionString)
-                        ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "getConnectionString"), details)));
+        return type(DETAILS_OF_BOOT_4)
+                .or(() -> type(DETAILS_OF_BOOT_3))
+                .flatMap(type -> Optional.<Object>ofNullable(
+                                beans.getBeanProvider(type).getIfUnique())
+                        .filter(details -> environment.containsProperty(PREFIX + ".uri")
+                                || !details.getClass().getSimpleName().equals("PropertiesMongoConnectionDetails"))
+                        .map(details -> (ConnectionString) ReflectionUtils.invokeMethod(
+                                ClassUtils.getMethod(type, "getConnectionString"), details)));
     }
 
     private Stream<String> names(Class<?> type) {

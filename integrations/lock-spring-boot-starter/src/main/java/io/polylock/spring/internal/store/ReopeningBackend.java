@@ -102,13 +102,18 @@ final class ReopeningBackend implements LockBackend {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return features.computeIfAbsent(type, absent -> current.feature(type)
-                        .filter(feature -> !(feature instanceof AsyncRequests async) || async.backend() == current)
-                        .map(feature -> type.isInterface() ? forwarding(type) : feature))
+        return features.computeIfAbsent(
+                        type,
+                        absent -> current.feature(type)
+                                .filter(feature ->
+                                        !(feature instanceof AsyncRequests async) || async.backend() == current)
+                                .map(feature -> type.isInterface() ? forwarding(type) : feature))
                 .map(type::cast);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Object forwarding(Class<? extends BackendFeature> type) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             if (method.getDeclaringClass() == Object.class) {

@@ -93,9 +93,10 @@ public final class EntityManagers {
 
     /** Only Hibernate can tell that it has none. */
     static boolean mayHaveEntities() {
-        return open(ofThread()).anyMatch(entityManager -> hibernate(entityManager)
-                .map(HibernateSession::hasEntities)
-                .orElse(true));
+        return open(ofThread())
+                .anyMatch(entityManager -> hibernate(entityManager)
+                        .map(HibernateSession::hasEntities)
+                        .orElse(true));
     }
 
     /** Returns the connections that the entity managers keep. It opens none. */

@@ -287,8 +287,9 @@ class JdbcStoreIT {
 
     @Test
     void refusesAKeyPrefix() {
-        application(pool, "polylock.key-prefix=shop:").run(context -> assertThat(context.getStartupFailure())
-                .hasMessageContaining("polylock.key-prefix has no effect"));
+        application(pool, "polylock.key-prefix=shop:")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .hasMessageContaining("polylock.key-prefix has no effect"));
     }
 
     @Test
@@ -306,9 +307,11 @@ class JdbcStoreIT {
     private void assertStartsAndLogs(CapturedOutput output, String remedy) {
         application(pool).run(context -> {
             assertThat(context).hasNotFailed();
-            Eventually.until(PATIENCE, () -> output.getAll()
-                    .lines()
-                    .anyMatch(line -> line.contains("at the start") && line.contains(remedy)));
+            Eventually.until(
+                    PATIENCE,
+                    () -> output.getAll()
+                            .lines()
+                            .anyMatch(line -> line.contains("at the start") && line.contains(remedy)));
         });
     }
 
@@ -359,8 +362,9 @@ class JdbcStoreIT {
     @ParameterizedTest
     @ValueSource(classes = {LockAtTheStart.class, MigrationWithManager.class, MigrationWithLockedCall.class})
     void opensAfterTheMigrationsUnlessTheyNeedTheManager(Class<?> beans) {
-        application(pool).withUserConfiguration(beans).run(context -> assertThat(
-                        Application.isFree(context.getBean(LockManager.class), "a"))
-                .isTrue());
+        application(pool)
+                .withUserConfiguration(beans)
+                .run(context -> assertThat(Application.isFree(context.getBean(LockManager.class), "a"))
+                        .isTrue());
     }
 }

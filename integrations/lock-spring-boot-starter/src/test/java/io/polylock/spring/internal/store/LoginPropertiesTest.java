@@ -44,10 +44,7 @@ class LoginPropertiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     redis://h:1/2?pool=3                     | u@x | p:/ + | redis://u%40x:p%3A%2F%20%2B@h:1/2?pool=3
                     rediss+cluster://a,[::1]:2               | ''  | p$1   | rediss+cluster://:p%241@a,[::1]:2
                     redis+sentinel://a/m?sentinelPassword=s  | u   | p     | redis+sentinel://u:p@a/m?sentinelPassword=s
@@ -68,10 +65,7 @@ class LoginPropertiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     ''                                             | need polylock.url
                     redisson:file.yaml                             | need polylock.url with hosts
                     redisson:///etc/file.yaml                      | need polylock.url with hosts
@@ -80,12 +74,13 @@ class LoginPropertiesTest {
                     jdbc:postgresql://127.0.0.1:1/d?password=hunter3 | contains a password that differs
                     """)
     void refusesALoginThatWouldHaveNoEffect(String url, String problem) {
-        application(url, "u", PASSWORD).run(context -> assertThat(context)
-                .getFailure()
-                .rootCause()
-                .isInstanceOf(InvalidSetupException.class)
-                .hasMessageContaining(problem)
-                .hasMessageNotContaining("hunter"));
+        application(url, "u", PASSWORD)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .isInstanceOf(InvalidSetupException.class)
+                        .hasMessageContaining(problem)
+                        .hasMessageNotContaining("hunter"));
     }
 
     @ParameterizedTest

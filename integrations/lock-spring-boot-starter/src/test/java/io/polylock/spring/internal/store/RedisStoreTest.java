@@ -31,10 +31,7 @@ class RedisStoreTest {
             .withPropertyValues("polylock.url=memory:RedisStoreTest");
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             port=1                                        | redis://localhost:1/0
             host=::1,password=p@ss,database=3             | redis://:p%40ss@[::1]:6379/3
             username=u,password=p w,ssl.enabled=true      | rediss://u:p%20w@localhost:6379/0

@@ -87,8 +87,7 @@ public final class MySqlStatements {
     public MySqlStatements(String table, String writable) {
         this.table = table;
         this.writable = writable;
-        this.acquire = parse(
-                """
+        this.acquire = parse("""
                 INSERT INTO $TABLE (name, owner, label, token, expires)
                 VALUES (:name, :owner, :label, LAST_INSERT_ID($NOW), IF($WRITABLE, $NOW + :ttl, 0))
                 ON DUPLICATE KEY UPDATE
@@ -96,22 +95,18 @@ public final class MySqlStatements {
                 WHEN $GROUP THEN LEAST(token, LAST_INSERT_ID(3 << 61)) ELSE $BUSY END,
                 has_waiters = IF(expires <= $NOW, 0, has_waiters OR (:waits AND owner <> :owner)),
                 label = IF(expires <= $NOW, :label, label), owner = IF(expires <= $NOW, :owner, owner),
-                expires = IF(expires <= $NOW OR owner = :owner, $LATER, expires)"""
-                        .replace("$GROUP", ReadStatements.GROUP));
-        this.handOver = parse(
-                """
+                expires = IF(expires <= $NOW OR owner = :owner, $LATER, expires)""".replace("$GROUP", ReadStatements.GROUP));
+        this.handOver = parse("""
                 UPDATE $TABLE SET token = CASE owner WHEN :giver THEN $NEXT WHEN :owner THEN LAST_INSERT_ID(token) ELSE $BUSY END,
                 expires = CASE owner WHEN :giver THEN $NOW + :ttl WHEN :owner THEN $LATER ELSE expires END,
                 label = IF(owner = :giver, :label, label), owner = IF(owner = :giver, :owner, owner)
                 WHERE $WRITABLE AND name = :name AND expires > $NOW""");
-        this.renew = parse(
-                """
+        this.renew = parse("""
                 UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF(owner = :owner, 1, 2)) = 2, expires, $LATER)
                 WHERE $WRITABLE AND name = :name AND expires > $NOW""");
         // stores 0 and not the time, because a renewal that has started before and waits for the row would restore the
         // lease
-        this.release = parse(
-                """
+        this.release = parse("""
                 UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF(owner = :owner, IF(has_waiters, 3, 1), 2)) = 2, expires, 0)
                 WHERE $WRITABLE AND name = :name AND expires > $NOW""");
         this.forReaders = new ReadStatements(this::parse);
@@ -241,8 +236,7 @@ public final class MySqlStatements {
 
     /** The rows have no blanks, because the driver does not keep a statement of more than 4,096 characters. */
     private String acquireAllText(int rows) {
-        return expand(
-                """
+        return expand("""
                 INSERT INTO $TABLE (name, owner, label, has_waiters, token, expires)
                 VALUES (?, ?, ?, ?, LAST_INSERT_ID($NOW), IF($WRITABLE, token + ?, 0))$ROWS
                 ON DUPLICATE KEY UPDATE
@@ -250,11 +244,10 @@ public final class MySqlStatements {
                 WHEN owner = VALUES(owner) AND token = $START THEN token ELSE LEAST(token, $MARK) END,
                 has_waiters = IF($FREE, 0, has_waiters OR (VALUES(has_waiters) AND owner <> VALUES(owner))),
                 label = IF($FREE, VALUES(label), label), owner = IF($FREE, VALUES(owner), owner),
-                expires = IF($FREE, VALUES(expires), expires)"""
-                        .replace("$ROWS", ",(?,?,?,?,$NOW,token+?)".repeat(rows - 1))
-                        .replace("$FREE", "expires <= $START")
-                        .replace("$MARK", "LAST_INSERT_ID((1 << 62) | $START)")
-                        .replace("$START", "VALUES(token)"));
+                expires = IF($FREE, VALUES(expires), expires)""".replace("$ROWS", ",(?,?,?,?,$NOW,token+?)".repeat(rows - 1))
+                .replace("$FREE", "expires <= $START")
+                .replace("$MARK", "LAST_INSERT_ID((1 << 62) | $START)")
+                .replace("$START", "VALUES(token)"));
     }
 
     /** The first row of the derived table clears the key, before any lease is released. */

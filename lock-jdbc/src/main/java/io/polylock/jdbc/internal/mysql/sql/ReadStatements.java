@@ -39,8 +39,7 @@ public final class ReadStatements {
     public static final int COUNT_OF_A_CHANGE = 2;
 
     /** The assignments of an acquire, except the last one. */
-    private static final String JOIN =
-            """
+    private static final String JOIN = """
             token = CASE WHEN $REFUSED THEN LEAST(token, LAST_INSERT_ID((1 << 62) | GREATEST(IF($GROUP, $MARK, expires) - $NOW, 0)))
             WHEN expires <= $NOW THEN LAST_INSERT_ID(GREATEST(token + 1, $NOW)) ELSE LAST_INSERT_ID(token) END,
             has_waiters = IF($REFUSED, has_waiters OR :waits, has_waiters AND expires > $NOW),
@@ -69,27 +68,21 @@ public final class ReadStatements {
     ReadStatements(Function<String, NamedParameters> parser) {
         Function<String, NamedParameters> expanding = parser.compose(ReadStatements::expand);
         // VALUES(token) is the time, in few characters: the driver does not keep a statement of more than 4,096
-        this.acquire = parser.apply(
-                """
+        this.acquire = parser.apply("""
                 INSERT INTO $TABLE (name, owner, label, token, expires, readers)
                 VALUES (:name, :group, :label, LAST_INSERT_ID($NOW), IF($WRITABLE, $NOW + :ttl, 0), CONCAT(:owner, '=', LPAD($NOW + :ttl, 16, '0'), ' '))
                 ON DUPLICATE KEY UPDATE
-                """
-                        + expand(JOIN + PROLONG).replace("$NOW", "VALUES(token)"));
-        this.renew = expanding.apply(
-                """
+                """ + expand(JOIN + PROLONG).replace("$NOW", "VALUES(token)"));
+        this.renew = expanding.apply("""
                 UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF($MEMBER, 1, 2)) = 2, expires, $LATER),
                 readers = IF($MEMBER, $RENEWED, readers) WHERE $WRITABLE AND name = :name AND expires > $NOW""");
-        this.release = expanding.apply(
-                """
+        this.release = expanding.apply("""
                 UPDATE $TABLE SET expires = IF(LAST_INSERT_ID(IF($MEMBER, IF(LENGTH(readers) > $ENTRY_LENGTH, 4, 1), 2)) = 1, 0, expires),
                 readers = IF($MEMBER, $OTHERS, readers) WHERE $WRITABLE AND name = :name AND expires > $NOW""");
-        this.holdBack = expanding.apply(
-                """
+        this.holdBack = expanding.apply("""
                 UPDATE $TABLE SET owner = CONCAT(LEFT(owner, 16), GREATEST($MARK, $NOW + :ttl))
                 WHERE $WRITABLE AND name = :name AND $GROUP""");
-        this.compact = expanding.apply(
-                """
+        this.compact = expanding.apply("""
                 UPDATE $TABLE SET expires = LEAST(expires, :end), readers = :kept
                 WHERE $WRITABLE AND name = :name AND token = :token AND readers = :seen""");
         // VALUES(readers) may be overwritten by the assignment of that column, so the last one recognizes the new entry
@@ -114,23 +107,18 @@ public final class ReadStatements {
                 parser,
                 "name, owner, label, token, expires",
                 "(:name, :owner, :label, ($WRITABLE) - 1, :ttl)",
-                expand(
-                                """
+                expand("""
                                 expires = IF(expires > $NOW AND $MEMBER, GREATEST(expires + 1, $NOW + :ttl), expires),
-                                readers = IF(expires > $NOW AND $MEMBER, $RENEWED, readers)""")
-                        .replace(":owner", "VALUES(owner)")
-                        .replace(":ttl", "VALUES(expires)"));
+                                readers = IF(expires > $NOW AND $MEMBER, $RENEWED, readers)""").replace(":owner", "VALUES(owner)").replace(":ttl", "VALUES(expires)"));
         this.releaseAll = RowsInsert.of(
                 parser,
                 "name, owner, label, token, expires",
                 "(:name, :owner, :label, ($WRITABLE) - 1, IF(:bit, :bit, LEAST(0, LAST_INSERT_ID(1 << 60))))",
-                expand(
-                                """
+                expand("""
                                 expires = IF(expires > $NOW AND $MEMBER, IF(LAST_INSERT_ID(LAST_INSERT_ID()
                                 | (IF(LENGTH(readers) > $ENTRY_LENGTH, 3, 1) << VALUES(expires)))
                                 AND LENGTH(readers) > $ENTRY_LENGTH, expires, 0), expires),
-                                readers = IF($MEMBER, $OTHERS, readers)""")
-                        .replace(":owner", "VALUES(owner)"));
+                                readers = IF($MEMBER, $OTHERS, readers)""").replace(":owner", "VALUES(owner)"));
     }
 
     /**

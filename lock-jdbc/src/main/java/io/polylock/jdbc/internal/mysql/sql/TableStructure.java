@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 /** The columns, keys, engine and triggers of a lock table, and what is wrong with them. Immutable. */
 public record TableStructure(List<String> parts) {
 
-    private static final String READ =
-            """
+    private static final String READ = """
             SELECT 'column', CAST(COLUMN_NAME AS BINARY), CAST(COLUMN_TYPE AS BINARY), CAST(EXTRA AS BINARY)
             FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ?
             UNION ALL SELECT 'engine', CAST(ENGINE AS BINARY), NULL, NULL

@@ -31,8 +31,7 @@ public final class LockSql {
      * of the row that prevents it, because it is held or has the last token. Returns no row if a concurrent request acquired the lock during
      * this statement. Writes nothing if the lock is held: it reads the row before it locks it, and again afterwards.
      */
-    public static final String ACQUIRE =
-            """
+    public static final String ACQUIRE = """
             WITH held AS MATERIALIZED (
               SELECT token, owner, $REMAINING FROM $TABLE AS lock
               WHERE name = :name
@@ -59,8 +58,7 @@ public final class LockSql {
      * owners, labels, ttls, lockTimeout. Returns the name as subject and the columns of {@link #ACQUIRE} for each lock that it has granted or
      * found held by another owner.
      */
-    public static final String ACQUIRE_ALL =
-            """
+    public static final String ACQUIRE_ALL = """
             WITH requested AS MATERIALIZED (
               SELECT each.*, (SELECT $REMAINING FROM $TABLE AS lock WHERE lock.name = each.name AND lock.owner <> each.owner
                                 AND lock.expires_at > pg_catalog.clock_timestamp()) AS remaining
@@ -89,8 +87,7 @@ public final class LockSql {
      * Needs a short lockTimeout, because a wait for the row shortens the lease. The result is final only if it is granted or has a remaining
      * time; otherwise {@link #ACQUIRE} must follow. Returns no row for the owner of the lease.
      */
-    public static final String REACQUIRE =
-            """
+    public static final String REACQUIRE = """
             UPDATE $TABLE AS lock
             SET owner = coalesce(owner, :owner),
                 label = CASE WHEN owner IS NULL THEN :label ELSE label END,
@@ -105,8 +102,7 @@ public final class LockSql {
      * Replaces the owner {@code giver}. Parameters: name, owner, label, ttl, giver, lockTimeout. Returns granted, token and remaining,
      * or no row if the lock is free.
      */
-    public static final String HAND_OVER =
-            """
+    public static final String HAND_OVER = """
             UPDATE $TABLE AS lock
             SET owner = CASE WHEN owner = :giver THEN :owner ELSE owner END,
                 label = CASE WHEN owner = :giver THEN :label ELSE label END,
@@ -121,8 +117,7 @@ public final class LockSql {
             """;
 
     /** Renews a lease. Parameters: name, owner, ttl, lockTimeout. Returns done, or no row if the lock is free. */
-    public static final String RENEW =
-            """
+    public static final String RENEW = """
             UPDATE $TABLE AS lock
             SET expires_at = CASE WHEN owner = :owner THEN greatest(expires_at, $EXPIRY) ELSE expires_at END
             WHERE name = :name AND $HELD AND $SETTINGS
@@ -134,8 +129,7 @@ public final class LockSql {
      * only_releaser_waits, or no row if the lock is free. Ends the lease in {@code expires_at} too, because other programs that share the
      * table may read only that column.
      */
-    public static final String RELEASE =
-            """
+    public static final String RELEASE = """
             UPDATE $TABLE AS lock
             SET owner = CASE WHEN owner <> :owner THEN owner END,
                 expires_at = CASE WHEN owner = :owner THEN pg_catalog.clock_timestamp() ELSE expires_at END
@@ -148,8 +142,7 @@ public final class LockSql {
      * Releases several locks, and skips locked rows. Parameters: names, keys, releaser, lockTimeout. Returns the name as subject and the columns of
      * {@link #RELEASE} for each released lease.
      */
-    public static final String RELEASE_ALL =
-            """
+    public static final String RELEASE_ALL = """
             UPDATE $TABLE SET owner = NULL, expires_at = pg_catalog.clock_timestamp()
             WHERE name = ANY (array(
               SELECT name FROM $TABLE
@@ -159,8 +152,7 @@ public final class LockSql {
                       waiters = ARRAY[:releaser::pg_catalog.text] AS only_releaser_waits
             """;
 
-    private static final String RENEW_WHERE =
-            """
+    private static final String RENEW_WHERE = """
             WITH requested AS MATERIALIZED (
               SELECT pg_catalog.jsonb_object(:keys::pg_catalog.text[], :ttls::pg_catalog.text[]) AS ttls)
             UPDATE $TABLE SET expires_at = greatest(expires_at, pg_catalog.clock_timestamp() + $REQUESTED_TTL * interval '1 microsecond')
@@ -187,8 +179,7 @@ public final class LockSql {
      * if the lock is free. A lease of the same owner has a locked row. {@code txid_current} fails on a standby, whose data may be outdated.
      * $IS_OWNER tells whether {@code requested.owner} holds the row {@code lock}.
      */
-    static final String FIND_OWNERS_BY =
-            """
+    static final String FIND_OWNERS_BY = """
             SELECT (SELECT $IS_OWNER FROM $TABLE AS lock
                     WHERE lock.name = requested.name AND lock.expires_at > pg_catalog.clock_timestamp()) AS same_owner
             FROM ROWS FROM (
@@ -207,8 +198,7 @@ public final class LockSql {
     public static final String LIST =
             "SELECT $HOLDER FROM $TABLE AS lock WHERE name > :after AND $HELD ORDER BY name LIMIT :limit";
 
-    private static final String REVOKE_WITH =
-            """
+    private static final String REVOKE_WITH = """
             WITH held AS MATERIALIZED (
               SELECT lock.* FROM $TABLE AS lock WHERE name = :name AND $HELD AND $SETTINGS
                 AND pg_catalog.starts_with(lock.owner, :ownerHint) FOR UPDATE OF lock),
@@ -236,8 +226,7 @@ public final class LockSql {
      * Registers a waiting client, also for a lock without a row. Parameters: name, waiter, lockTimeout. Returns held, and listening:
      * whether the connection that receives the notifications of this client leads to this server.
      */
-    public static final String REGISTER =
-            """
+    public static final String REGISTER = """
             INSERT INTO $TABLE AS lock (name, label, token, acquired_at, expires_at, waiters)
             SELECT :name, '', 0, pg_catalog.clock_timestamp(), pg_catalog.clock_timestamp(), ARRAY[:waiter]
             WHERE $WAITER_SETTINGS
@@ -246,8 +235,7 @@ public final class LockSql {
             """;
 
     /** Removes a waiting client. Parameters: name, waiter, lockTimeout. */
-    public static final String UNREGISTER =
-            """
+    public static final String UNREGISTER = """
             UPDATE $TABLE AS lock
             SET waiters = nullif($WITHOUT_WAITER, '{}')
             WHERE name = :name AND pg_catalog.cardinality($WITHOUT_WAITER) < pg_catalog.cardinality(waiters) AND $WAITER_SETTINGS
@@ -255,16 +243,14 @@ public final class LockSql {
             """;
 
     /** Moves a waiting client to the front. Parameters: name, waiter, lockTimeout. */
-    public static final String MOVE_TO_FRONT =
-            """
+    public static final String MOVE_TO_FRONT = """
             UPDATE $TABLE AS lock SET waiters = :waiter::pg_catalog.text || $WITHOUT_WAITER
             WHERE name = :name AND :waiter::pg_catalog.text = ANY (waiters) AND $WAITER_SETTINGS
             RETURNING 1
             """;
 
     /** Notifies the next waiting client if the lock is free. Parameters: name, releaser, lockTimeout. */
-    public static final String NOTIFY_NEXT =
-            """
+    public static final String NOTIFY_NEXT = """
             WITH done AS (
               UPDATE $TABLE AS lock SET waiters = $ROTATED_WAITERS
               WHERE name = :name AND waiters IS NOT NULL AND NOT ($HELD) AND $WAITER_SETTINGS
@@ -276,8 +262,7 @@ public final class LockSql {
      * Deletes idle rows among the next ones by name. Keeps rows with a token that is ahead of the clock, because a new row would get a
      * smaller one, and rows that hold back readers. Parameters: after, limit, retention, lockTimeout. Returns read, last (the last name) and deleted.
      */
-    public static final String DELETE_IDLE =
-            """
+    public static final String DELETE_IDLE = """
             WITH past AS MATERIALIZED (
               SELECT pg_catalog.clock_timestamp() - :retention * interval '1 microsecond' AS moment WHERE $SETTINGS),
             batch AS MATERIALIZED (

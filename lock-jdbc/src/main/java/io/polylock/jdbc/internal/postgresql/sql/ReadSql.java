@@ -31,16 +31,14 @@ public final class ReadSql {
     static final String MARK = "CASE WHEN " + GROUP + " THEN pg_catalog.substr(lock.owner, 17, 16)::bigint END";
 
     /** The reader and the end of each member. */
-    private static final String MEMBERS =
-            """
+    private static final String MEMBERS = """
             (SELECT pg_catalog.left(entry, 32) AS reader, pg_catalog.right(entry, 16)::bigint AS ends
              FROM pg_catalog.unnest(CASE WHEN $GROUP AND lock.expires_at > pg_catalog.statement_timestamp()
                THEN pg_catalog.string_to_array(pg_catalog.substr(lock.owner, 34) COLLATE pg_catalog."C", ' ') END) AS entry
              WHERE pg_catalog.right(entry, 16)::bigint > $NOW) AS members""";
 
     /** The seconds for which all readers in the text $READERS are refused. Null if one is not. Reads no members of an open group that has room. */
-    private static final String REFUSAL =
-            """
+    private static final String REFUSAL = """
             CASE WHEN pg_catalog.octet_length(lock.owner) < $LONGEST_OWNER AND $MARK <= $NOW THEN NULL
                  WHEN $GROUP THEN (
               SELECT CASE WHEN pg_catalog.bool_or(pg_catalog.strpos($READERS COLLATE pg_catalog."C", reader) > 0) THEN NULL
@@ -54,11 +52,9 @@ public final class ReadSql {
     private static final String ENTRIES =
             "pg_catalog.string_agg(' ' || reader || '=' || pg_catalog.lpad(ends::pg_catalog.text, 16, '0'), '')";
 
-    private static final String CONNECTED_WAITERS =
-            """
+    private static final String CONNECTED_WAITERS = """
             array(SELECT waiter FROM pg_catalog.unnest(lock.waiters) AS waiter
-                  WHERE NOT pg_catalog.pg_try_advisory_xact_lock_shared(%s))"""
-                    .formatted(SqlFragments.advisoryLock("waiter"));
+                  WHERE NOT pg_catalog.pg_try_advisory_xact_lock_shared(%s))""".formatted(SqlFragments.advisoryLock("waiter"));
 
     /**
      * Lets readers start or join groups, as far as they have room. Parameters: names, owners, ttls, lockTimeout, for at most a full group.
@@ -66,8 +62,7 @@ public final class ReadSql {
      * started the group while clients wait. Returns no row for a reader that another one or a concurrent request has kept out. Writes
      * nothing for a refused reader.
      */
-    public static final String ACQUIRE = expand(
-            """
+    public static final String ACQUIRE = expand("""
             WITH requested AS MATERIALIZED (
               SELECT each.name, each.owner AS reader, $NOW + each.ttl AS ends, found.token, found.remaining,
                      found.remaining IS NOT NULL OR coalesce(found.token, 0) >= $LAST_TOKEN AS refused
@@ -106,8 +101,7 @@ public final class ReadSql {
      * The TTLs are joined. An uncorrelated subquery inside that for the members would crash the server when it computes a second row anew
      * after a concurrent change.
      */
-    private static final String CHANGE_BY = expand(
-            """
+    private static final String CHANGE_BY = expand("""
             WITH requested AS MATERIALIZED (
               SELECT pg_catalog.jsonb_object(:keys::pg_catalog.text[], :ttls::pg_catalog.text[]) AS ttls),
             locked AS MATERIALIZED (
@@ -139,8 +133,7 @@ public final class ReadSql {
     public static final String CHANGE_UNLOCKED = CHANGE_BY.replace("$LOCKING", "FOR UPDATE OF lock SKIP LOCKED");
 
     /** Raises the mark. Parameters: name, ttl, lockTimeout. The commit is not durable, because the writer repeats it. */
-    public static final String HOLD_BACK = expand(
-            """
+    public static final String HOLD_BACK = expand("""
             UPDATE $TABLE AS lock
             SET owner = pg_catalog.left(owner, 16) || pg_catalog.lpad(greatest($MARK, $NOW + :ttl)::pg_catalog.text, 16, '0')
                         || pg_catalog.substr(owner, 33)
@@ -152,8 +145,7 @@ public final class ReadSql {
      * Notifies all waiting clients and keeps their order. Parameters: name, lockTimeout. Removes disconnected ones unless the row is
      * locked, because each later group would send this statement for them.
      */
-    public static final String NOTIFY_EACH = expand(
-            """
+    public static final String NOTIFY_EACH = expand("""
             WITH removed AS (
               UPDATE $TABLE AS lock SET waiters = nullif($CONNECTED, '{}')
               WHERE name = ANY (array(

@@ -24,8 +24,7 @@ public final class SqlFragments {
      * Sets {@code lock_timeout}, raises {@code synchronous_commit} to at least {@code on}, and lets the warning of a cancelled wait for a standby
      * through, until the end of the statement. Always true.
      */
-    static final String SETTINGS =
-            """
+    static final String SETTINGS = """
             pg_catalog.set_config('lock_timeout', :lockTimeout, true) IS NOT NULL
             AND (pg_catalog.current_setting('synchronous_commit') IN ('on', 'remote_apply')
                  OR pg_catalog.set_config('synchronous_commit', 'on', true) IS NOT NULL)
@@ -37,8 +36,7 @@ public final class SqlFragments {
      * Sets {@code lock_timeout}, and lets the commit wait for neither disk nor standby, so that requests for the lock do not wait for
      * the row meanwhile. For changes of the waiting clients, which register again after a crash or a failover. Always true.
      */
-    static final String WAITER_SETTINGS =
-            """
+    static final String WAITER_SETTINGS = """
             pg_catalog.set_config('lock_timeout', :lockTimeout, true) IS NOT NULL
             AND pg_catalog.set_config('synchronous_commit', 'off', true) IS NOT NULL
             """;
@@ -53,33 +51,28 @@ public final class SqlFragments {
      * The waiting clients after the next one was moved to the end, where {@link #NOTIFY} finds it, and disconnected ones were removed.
      * The releasing client is the next one only if no other client waits.
      */
-    static final String ROTATED_WAITERS =
-            """
+    static final String ROTATED_WAITERS = """
             (SELECT queue[2:] || queue[1]
              FROM (SELECT pg_catalog.array_agg(waiter ORDER BY waiter = :releaser, place) AS queue
                    FROM pg_catalog.unnest(lock.waiters) WITH ORDINALITY AS waiting (waiter, place)
                    WHERE NOT pg_catalog.pg_try_advisory_xact_lock_shared(%s)) AS connected
              WHERE queue IS NOT NULL)
-            """
-                    .formatted(advisoryLock("waiter"));
+            """.formatted(advisoryLock("waiter"));
 
     /** The waiting clients without this one. Compares the client id only, because the process id changes with each connection. */
-    static final String WITHOUT_WAITER =
-            """
+    static final String WITHOUT_WAITER = """
             array(SELECT each FROM pg_catalog.unnest(lock.waiters) AS each
                   WHERE pg_catalog.split_part(each, ' ', 2) <> pg_catalog.split_part(:waiter, ' ', 2))
             """;
 
     /** Notifies the last client in the queue, which {@link #ROTATED_WAITERS} put there. */
-    static final String NOTIFY =
-            """
+    static final String NOTIFY = """
             pg_catalog.pg_notify(
               'polylock_' || pg_catalog.split_part(waiters[pg_catalog.cardinality(waiters)], ' ', 2), name)
             """;
 
     /** The remaining seconds of the lease in a row. Infinite if it has no end, which only another program writes. */
-    static final String REMAINING =
-            """
+    static final String REMAINING = """
             pg_catalog.date_part('epoch', lock.expires_at)
             - pg_catalog.date_part('epoch', pg_catalog.clock_timestamp()) AS remaining
             """;

@@ -156,8 +156,10 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
 
             assertEquals(ReleaseOutcome.UNKNOWN, assertEndsInTime(lease::release), MUST_THROW);
 
-            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, name));
+            time().eventually(
+                            "the lock is free",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(other, name));
             lease.close();
         }
     }
@@ -267,8 +269,10 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         connection.letGo();
 
         assertInstanceOf(LockBackendException.class, threads().failure(late, TestTime.TIMEOUT));
-        time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, lock.name()));
+        time().eventually(
+                        "the lock is free",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, lock.name()));
     }
 
     @Test
@@ -497,8 +501,10 @@ public abstract class ConnectionFaultRules extends WaitingRuleGroup {
         assertFalse(environment().isFree(other, name));
         pool.giveBack();
 
-        time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the lock is free",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     @Test

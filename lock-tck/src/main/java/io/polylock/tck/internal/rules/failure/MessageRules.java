@@ -72,13 +72,11 @@ public abstract class MessageRules extends RuleGroup {
                         ? freeLock(other)
                         : environment().newLockName();
                 long start = time().nanos();
-                LockRequest late =
-                        switch (kind) {
-                            case ACQUIRE -> environment().request(name, ttl);
-                            case RELEASE -> acquire(other, name, ttl).withTtl(time().ttl());
-                            case RENEWAL, REPEATED_ACQUIRE ->
-                                acquire(other, name, ttl).withTtl(TestTime.LONGER_TTL);
-                        };
+                LockRequest late = switch (kind) {
+                    case ACQUIRE -> environment().request(name, ttl);
+                    case RELEASE -> acquire(other, name, ttl).withTtl(time().ttl());
+                    case RENEWAL, REPEATED_ACQUIRE -> acquire(other, name, ttl).withTtl(TestTime.LONGER_TTL);
+                };
                 Optional<DelayedRequest> delayed = DelayedRequest.send(this, connection, kind, late, number);
                 if (delayed.isEmpty()) {
                     time().requireWithin(start, ttl); // a request for an expired lock may end early
@@ -218,8 +216,10 @@ public abstract class MessageRules extends RuleGroup {
     private void assertHoldsAlone(Successor successor, LockBackend other) {
         LockRequest request = successor.request();
         String late = successor.overtaken() + " arrived late";
-        boolean free = time().observe(successor.sentNanos(), request.ttl(), () -> environment()
-                .isFree(other, request.name().value()));
+        boolean free = time().observe(
+                        successor.sentNanos(),
+                        request.ttl(),
+                        () -> environment().isFree(other, request.name().value()));
         assertFalse(free, late + " and freed the lock of the successor" + NOT_ATOMIC);
         if (successor.overtaken().result() instanceof Acquisition.Granted grant) {
             assertTrue(
@@ -241,8 +241,9 @@ public abstract class MessageRules extends RuleGroup {
     }
 
     private void assertFreeAfterTtl(LockBackend other, LockRequest request, String otherwise) {
-        boolean free = time().within(request.ttl().plus(TestTime.BEFORE_SAFETY_POLL), () -> environment()
-                .isFree(other, request.name().value()));
+        boolean free = time().within(
+                        request.ttl().plus(TestTime.BEFORE_SAFETY_POLL),
+                        () -> environment().isFree(other, request.name().value()));
         assertTrue(free, otherwise);
     }
 

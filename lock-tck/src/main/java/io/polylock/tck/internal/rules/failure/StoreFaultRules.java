@@ -264,8 +264,10 @@ public abstract class StoreFaultRules extends RuleGroup {
 
         assertInstanceOf(InterruptedException.class, end);
         time().elapse(Duration.ofMillis(100)); // enough time for requests that were on their way
-        time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the lock is free",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     @Test
@@ -307,8 +309,8 @@ public abstract class StoreFaultRules extends RuleGroup {
         LockRequest holder = acquire(backend, name, TestTime.LONG_TTL);
         assertHeld(backend.renew(holder));
 
-        assertContended(
-                afterFlush("an acquire", () -> backend.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
+        assertContended(afterFlush(
+                "an acquire", () -> backend.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
         assertHeld(afterFlush("a renewal", () -> backend.renew(holder)));
         LockRequest last = holder;
         Optional<Handover> handover = backend.feature(Handover.class);
@@ -508,8 +510,10 @@ public abstract class StoreFaultRules extends RuleGroup {
         time().eventually("the validity ends", time().ttl().multipliedBy(2), () -> !lease.isHeld());
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.EXPIRED)));
         faults().jumpClock(Duration.ofHours(1));
-        time().eventually("the TTL ends", TestTime.BEFORE_SAFETY_POLL, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the TTL ends",
+                        TestTime.BEFORE_SAFETY_POLL,
+                        () -> environment().isFree(other, name));
         assertHeld(other.release(kept));
     }
 }

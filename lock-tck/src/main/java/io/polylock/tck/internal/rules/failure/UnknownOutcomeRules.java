@@ -93,8 +93,10 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
 
         assertUnknown(assertThrows(LockBackendException.class, lock::tryAcquire));
 
-        time().eventually("the lock without a holder is released", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the lock without a holder is released",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     @Test
@@ -133,8 +135,10 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
 
         deliver(delayed.remove());
 
-        time().eventually("the lock of the late request is released", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the lock of the late request is released",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     /**
@@ -186,8 +190,10 @@ public abstract class UnknownOutcomeRules extends RuleGroup {
         assertFalse(lease.isHeld());
         backend.onRelease = FaultyBackend.Fault.NONE;
 
-        time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the lock is free",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
 
         Lease next = assertAcquired(lock.tryAcquire());
         backend.onRelease = FaultyBackend.Fault.LOSE_REQUEST;

@@ -162,13 +162,16 @@ public abstract class AsyncQuorumMemberRules extends RuleGroup {
     }
 
     private static void assertNotListed(Inspection inspection) {
-        FeatureRules.listAll(inspection, Inspection.LARGEST_PAGE, page -> page.holders()
-                .forEach(holder -> assertTrue(
-                        holder.remaining()
-                                        .orElse(Duration.ZERO)
-                                        .minus(UNIQUE_TTL)
-                                        .toHours()
-                                != 0,
-                        () -> "inspection lists the settings as " + holder)));
+        FeatureRules.listAll(
+                inspection,
+                Inspection.LARGEST_PAGE,
+                page -> page.holders()
+                        .forEach(holder -> assertTrue(
+                                holder.remaining()
+                                                .orElse(Duration.ZERO)
+                                                .minus(UNIQUE_TTL)
+                                                .toHours()
+                                        != 0,
+                                () -> "inspection lists the settings as " + holder)));
     }
 }

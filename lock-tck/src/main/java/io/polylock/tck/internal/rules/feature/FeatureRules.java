@@ -204,12 +204,15 @@ public abstract class FeatureRules extends RuleGroup {
                 first.next().isPresent() || names(first).containsAll(held),
                 "a first page of about 1 lock has " + first.holders().size() + " locks and no next page");
         assertListed(held, listAll(inspection, Inspection.LARGEST_PAGE, page -> {}), Inspection.LARGEST_PAGE);
-        Set<String> seen = listAll(inspection, 7, page -> names(page).forEach(name -> {
-            LockRequest owner = freed.remove(name);
-            if (owner != null) {
-                assertHeld(backend.release(owner));
-            }
-        }));
+        Set<String> seen = listAll(
+                inspection,
+                7,
+                page -> names(page).forEach(name -> {
+                    LockRequest owner = freed.remove(name);
+                    if (owner != null) {
+                        assertHeld(backend.release(owner));
+                    }
+                }));
         assertListed(held, seen, 7);
         assertFalse(seen.contains(expired), "a lock that has expired is listed");
         Inspection checked = environment().manager().feature(Inspection.class).orElseThrow();

@@ -487,8 +487,9 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
 
     private List<Lease> awaitWoken(List<CompletableFuture<Lease>> calls, String otherwise) {
         time().assertInTime(
-                        time().within(TestTime.BEFORE_SAFETY_POLL, () -> calls.stream()
-                                .allMatch(CompletableFuture::isDone)),
+                        time().within(
+                                        TestTime.BEFORE_SAFETY_POLL,
+                                        () -> calls.stream().allMatch(CompletableFuture::isDone)),
                         otherwise);
         return calls.stream().map(this::answer).toList();
     }

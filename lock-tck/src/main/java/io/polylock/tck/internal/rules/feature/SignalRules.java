@@ -52,6 +52,7 @@ public abstract class SignalRules extends RuleGroup {
     @Test
     @DisplayName(
             "SIG-2 MUST signal a release to another client than the one that released the lock, if another one has a subscription")
+    @SuppressWarnings("ReferenceEquality")
     void sig2_signalsToAnotherClient() {
         LockBackend one = environment().backend();
         LockBackend two = environment().backend();
@@ -80,6 +81,7 @@ public abstract class SignalRules extends RuleGroup {
 
     @Test
     @DisplayName("SIG-3 MUST end exactly one subscription when it is closed, once or twice, and continue the others")
+    @SuppressWarnings("ReferenceEquality")
     void sig3_endsOneSubscriptionOnly() {
         LockBackend backend = environment().backend();
         ReleaseSignals signals = environment().feature(backend, ReleaseSignals.class);

@@ -298,8 +298,10 @@ public abstract class AcquireRules extends RuleGroup {
         assertHeld(backend.release(holder));
         boolean free = environment().isFree(backend, name);
         if (!free && waiting.ranOutOfTime()) {
-            time().eventually("the request is undone", TestTime.TIMEOUT.multipliedBy(2), () -> environment()
-                    .isFree(backend, name));
+            time().eventually(
+                            "the request is undone",
+                            TestTime.TIMEOUT.multipliedBy(2),
+                            () -> environment().isFree(backend, name));
             throw new TooLateException("a request of the wait reached the store after the release");
         }
         assertTrue(free, "the lock is still taken after the wait ended");
@@ -461,8 +463,10 @@ public abstract class AcquireRules extends RuleGroup {
 
             threads().join(waiter, TestTime.TIMEOUT).ifPresent(Lease::close);
 
-            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, holder.name().value()));
+            time().eventually(
+                            "the lock is free",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(other, holder.name().value()));
         }
     }
 }

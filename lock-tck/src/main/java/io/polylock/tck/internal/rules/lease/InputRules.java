@@ -138,9 +138,9 @@ public abstract class InputRules extends RuleGroup {
                 Duration.ofSeconds(Long.MIN_VALUE))) {
             assertThrows(IllegalArgumentException.class, () -> lock.withTtl(ttl), "TTL " + ttl);
         }
-        IllegalArgumentException renewed =
-                assertThrows(IllegalArgumentException.class, () -> lock.withTtl(Duration.ofMillis(299))
-                        .tryAcquire());
+        IllegalArgumentException renewed = assertThrows(
+                IllegalArgumentException.class,
+                () -> lock.withTtl(Duration.ofMillis(299)).tryAcquire());
         assertTrue(String.valueOf(renewed.getMessage()).contains("299 ms"), "the message does not contain the TTL");
         assertEquals(0, backend.acquires.get());
     }

@@ -207,8 +207,10 @@ public abstract class LossRules extends RuleGroup {
         assertTrue(
                 time().since(start).compareTo(longest) >= 0,
                 "the lease was lost too early, after " + time().since(start));
-        time().eventually("the stored lock ends", ttl().plus(TestTime.TIMEOUT), () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the stored lock ends",
+                        ttl().plus(TestTime.TIMEOUT),
+                        () -> environment().isFree(other, name));
     }
 
     @Test

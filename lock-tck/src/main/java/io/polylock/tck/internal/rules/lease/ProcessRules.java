@@ -130,9 +130,10 @@ public abstract class ProcessRules extends RuleGroup {
         stopped.resume();
 
         assertEquals(Duration.ZERO, stopped.report(ANSWER_TIMEOUT).remaining(), "the remaining validity of the lease");
-        time().eventually("the loss action has run", ANSWER_TIMEOUT, () -> stopped.currentReport(ANSWER_TIMEOUT)
-                .loss()
-                .isPresent());
+        time().eventually(
+                        "the loss action has run",
+                        ANSWER_TIMEOUT,
+                        () -> stopped.currentReport(ANSWER_TIMEOUT).loss().isPresent());
         stopped.send(Command.RELEASE);
         assertEquals(ReleaseOutcome.NOT_HELD.name(), stopped.answer(ANSWER_TIMEOUT));
         assertFalse(environment().isFree(backend, name), "the late release freed the lock of the successor");

@@ -250,8 +250,10 @@ public abstract class ReleaseRules extends RuleGroup {
         assertRefusedUntilTheEnd(backend, "renewed", stranger -> other.renew(stranger) == Ownership.HELD);
         other.feature(BatchRenewal.class)
                 .ifPresent(batch -> assertRefusedUntilTheEnd(
-                        backend, "renewed, in a batch,", stranger -> batch.renewAll(List.of(stranger))
-                                .contains(new RenewResult.Answered(Ownership.HELD))));
+                        backend,
+                        "renewed, in a batch,",
+                        stranger ->
+                                batch.renewAll(List.of(stranger)).contains(new RenewResult.Answered(Ownership.HELD))));
         other.feature(Handover.class)
                 .ifPresent(handover -> assertRefusedUntilTheEnd(
                         backend,
@@ -297,8 +299,10 @@ public abstract class ReleaseRules extends RuleGroup {
                 time().elapse(Duration.ofMillis(3));
             }
         } catch (TooLateException validityEnded) {
-            time().eventually("the lock ends by the TTL of its owner", TestTime.TIMEOUT, () -> environment()
-                    .isFree(backend, name));
+            time().eventually(
+                            "the lock ends by the TTL of its owner",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(backend, name));
             return closest;
         }
     }

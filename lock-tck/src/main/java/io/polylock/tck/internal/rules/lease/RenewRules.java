@@ -84,8 +84,10 @@ public abstract class RenewRules extends RuleGroup {
                 () -> backend.renew(late.withTtl(TestTime.LONG_TTL)),
                 "a renewal by a late holder");
 
-        time().eventually("the successor's TTL ends", TestTime.TIMEOUT, () -> environment()
-                .isFree(backend, name));
+        time().eventually(
+                        "the successor's TTL ends",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(backend, name));
 
         LockRequest holder = acquire(backend, name, TestTime.LONG_TTL);
         assertEquals(Ownership.OTHER_OWNER, backend.renew(late.withTtl(Duration.ofMillis(10))));

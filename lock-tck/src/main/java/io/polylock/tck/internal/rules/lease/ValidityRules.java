@@ -160,10 +160,11 @@ public abstract class ValidityRules extends RuleGroup {
         Duration ttl = Duration.ofSeconds(2);
         backend.onAcquire = slow(Duration.ofMillis(400));
 
-        WorkerThread<Optional<Lease>> late = threads().start(() -> environment()
-                .lockWithoutRenewal(manager, name, ttl)
-                .withMinValidity(Duration.ofMillis(1_700))
-                .tryAcquire());
+        WorkerThread<Optional<Lease>> late = threads()
+                .start(() -> environment()
+                        .lockWithoutRenewal(manager, name, ttl)
+                        .withMinValidity(Duration.ofMillis(1_700))
+                        .tryAcquire());
         assertEquals(
                 LockBackendException.class,
                 threads().failure(late, TestTime.TIMEOUT).getClass(),
@@ -171,9 +172,10 @@ public abstract class ValidityRules extends RuleGroup {
         assertTrue(environment().isFree(environment().backend(), name), "the lock of a late grant was not released");
 
         backend.onAcquire = slow(Duration.ofMillis(250));
-        WorkerThread<Optional<Lease>> expired = threads().start(() -> environment()
-                .lockWithoutRenewal(manager, name, Duration.ofMillis(200))
-                .tryAcquire());
+        WorkerThread<Optional<Lease>> expired = threads()
+                .start(() -> environment()
+                        .lockWithoutRenewal(manager, name, Duration.ofMillis(200))
+                        .tryAcquire());
         assertEquals(
                 LockBackendException.class,
                 threads().failure(expired, TestTime.TIMEOUT).getClass(),

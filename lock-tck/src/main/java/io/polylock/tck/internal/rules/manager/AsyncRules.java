@@ -89,9 +89,10 @@ public abstract class AsyncRules extends WaitingRuleGroup {
                 }
             };
             requesting.complete(granted.lock.acquireAsync(LONG_WAIT));
-            time().eventually("the grant arrives", TestTime.TIMEOUT, () -> requesting
-                    .join()
-                    .isCompletedExceptionally());
+            time().eventually(
+                            "the grant arrives",
+                            TestTime.TIMEOUT,
+                            () -> requesting.join().isCompletedExceptionally());
             ended.add(granted);
         }
         assertNothingLeft(ended);
@@ -105,8 +106,10 @@ public abstract class AsyncRules extends WaitingRuleGroup {
     private void assertNothingLeft(List<Queue> queues) {
         LockBackend other = environment().backend();
         for (Queue queue : queues) {
-            time().eventually("the lock is free", TestTime.TIMEOUT, () -> environment()
-                    .isFree(other, queue.name));
+            time().eventually(
+                            "the lock is free",
+                            TestTime.TIMEOUT,
+                            () -> environment().isFree(other, queue.name));
             time().eventually("the subscription has ended", TestTime.TIMEOUT, () -> queue.backend.subscriptions() == 0);
         }
         List<Integer> requests = requests(queues);

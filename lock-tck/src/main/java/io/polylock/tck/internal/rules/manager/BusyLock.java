@@ -57,11 +57,10 @@ final class BusyLock implements AutoCloseable {
 
     static BusyLock start(DistributedLock lock, CallKind kind, TckEnvironment environment) {
         BusyLock busy = new BusyLock(lock, environment);
-        Runnable callers =
-                switch (kind) {
-                    case BLOCKING -> busy::startThreads;
-                    case ASYNCHRONOUS -> busy::startFutures;
-                };
+        Runnable callers = switch (kind) {
+            case BLOCKING -> busy::startThreads;
+            case ASYNCHRONOUS -> busy::startFutures;
+        };
         callers.run();
         return busy;
     }

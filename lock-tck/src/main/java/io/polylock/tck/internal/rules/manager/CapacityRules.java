@@ -72,9 +72,12 @@ public abstract class CapacityRules extends WaitingRuleGroup {
         LeaseChecks checks = leases();
         long step = ttl.dividedBy(10).toNanos();
         List<Long> ends = held.stream().map(checks::validUntil).toList();
-        time().eventually("each lease is renewed or lost", ttl.plus(TestTime.TIMEOUT), () -> IntStream.range(
-                        0, held.size())
-                .allMatch(i -> !held.get(i).isHeld() || checks.validUntil(held.get(i)) - ends.get(i) > step));
+        time().eventually(
+                        "each lease is renewed or lost",
+                        ttl.plus(TestTime.TIMEOUT),
+                        () -> IntStream.range(0, held.size())
+                                .allMatch(i ->
+                                        !held.get(i).isHeld() || checks.validUntil(held.get(i)) - ends.get(i) > step));
         checks.assertStillHeld(held);
     }
 

@@ -190,8 +190,10 @@ public abstract class HandoverRules extends WaitingRuleGroup {
         time().eventually("the call gave up", TestTime.TIMEOUT, nextHolder::isCompletedExceptionally);
         next.forEach(follower ->
                 threads().join(follower, TestTime.BEFORE_SAFETY_POLL).close());
-        time().eventually("the lock is free", TestTime.BEFORE_SAFETY_POLL, () -> environment()
-                .isFree(environment().backend(), queue.name));
+        time().eventually(
+                        "the lock is free",
+                        TestTime.BEFORE_SAFETY_POLL,
+                        () -> environment().isFree(environment().backend(), queue.name));
     }
 
     @Test
@@ -206,8 +208,11 @@ public abstract class HandoverRules extends WaitingRuleGroup {
         FaultyBackend backend = environment().faultyBackend();
         environment().feature(backend, Handover.class);
         RecordingListener listener = new RecordingListener();
-        LockManager manager = environment().manager(backend, options -> options.withAnswerWithin(Duration.ofSeconds(1))
-                .withListener(listener));
+        LockManager manager = environment()
+                .manager(
+                        backend,
+                        options ->
+                                options.withAnswerWithin(Duration.ofSeconds(1)).withListener(listener));
         DistributedLock lock =
                 environment().lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL);
         LockBackend other = environment().backend();

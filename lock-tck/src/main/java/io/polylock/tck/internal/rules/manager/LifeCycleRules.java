@@ -118,13 +118,15 @@ public abstract class LifeCycleRules extends RuleGroup {
         threads().join(close(manager), TestTime.TIMEOUT);
 
         assertFalse(lease.isHeld());
-        assertContended(
-                time().observe(start, ttl, () -> other.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
+        assertContended(time().observe(
+                        start, ttl, () -> other.tryAcquire(environment().request(name, TestTime.LONG_TTL))));
         time().requireWithin(start, ttl.dividedBy(2)); // otherwise the lease may expire without the close
         time().eventually("the loss is reported", TestTime.TIMEOUT, () -> losses.equals(List.of(LossCause.CLOSED)));
         assertThrows(LeaseLostException.class, lease::close);
-        time().eventually("the stored lock ends", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, name));
+        time().eventually(
+                        "the stored lock ends",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, name));
     }
 
     @Test
@@ -211,8 +213,10 @@ public abstract class LifeCycleRules extends RuleGroup {
 
         threads().join(closer, TestTime.TIMEOUT.multipliedBy(2));
         assertInstanceOf(IllegalStateException.class, threads().failure(future, TestTime.TIMEOUT));
-        time().eventually("the lock is released", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, backend.lastAnsweredName()));
+        time().eventually(
+                        "the lock is released",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, backend.lastAnsweredName()));
     }
 
     @Test
@@ -222,8 +226,10 @@ public abstract class LifeCycleRules extends RuleGroup {
         UndoCounter undos = new UndoCounter();
         // an undo lasts for the timeout of a request
         LockManager manager = environment()
-                .manager(environment().backend(), options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2))
-                        .withListener(undos));
+                .manager(
+                        environment().backend(),
+                        options -> options.withAnswerWithin(TestTime.TIMEOUT.dividedBy(2))
+                                .withListener(undos));
         LockBackend other = environment().backend();
         List<WeakReference<String>> used = new ArrayList<>();
         for (int i = 0; i < names; i++) {

@@ -72,8 +72,10 @@ public abstract class ListenerRules extends WaitingRuleGroup {
         Duration least = time().since(got);
         leases().close(lease);
         Duration most = time().since(start);
-        time().eventually("the release is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Released.class)
-                .isEmpty());
+        time().eventually(
+                        "the release is reported",
+                        TestTime.TIMEOUT,
+                        () -> !listener.all(LockEvent.Released.class).isEmpty());
 
         assertEquals(
                 List.of(LockEvent.Acquired.class, LockEvent.Renewed.class, LockEvent.Released.class), kinds(listener));
@@ -102,9 +104,10 @@ public abstract class ListenerRules extends WaitingRuleGroup {
         OtherHolder holder = queue.acquireByOtherClient();
         Duration wait = time().scaled(Duration.ofMillis(500));
         assertTimedOut(queue.backend, threads().failure(queue.join(wait), TestTime.TIMEOUT));
-        time().eventually("the timeout is reported", TestTime.TIMEOUT, () -> !queue.listener
-                .all(LockEvent.TimedOut.class)
-                .isEmpty());
+        time().eventually(
+                        "the timeout is reported",
+                        TestTime.TIMEOUT,
+                        () -> !queue.listener.all(LockEvent.TimedOut.class).isEmpty());
         List<Class<?>> kinds = kinds(queue.listener);
         if (kinds.contains(LockEvent.Undo.class) && queue.backend.ranOutOfTime()) {
             throw new TooLateException("a request used up the rest of a wait, and was undone");
@@ -150,12 +153,16 @@ public abstract class ListenerRules extends WaitingRuleGroup {
         LockManager manager = environment().manager(environment().backend(), listener);
         Lease lease = acquireShortLease(manager, environment().newLockName(), time().ttl());
         long granted = time().nanos();
-        time().eventually("the loss is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Lost.class)
-                .isEmpty());
+        time().eventually(
+                        "the loss is reported",
+                        TestTime.TIMEOUT,
+                        () -> !listener.all(LockEvent.Lost.class).isEmpty());
         time().elapse(time().ttl().multipliedBy(5).dividedBy(4).minus(time().since(granted)));
         lease.release();
-        time().eventually("the release is reported", TestTime.TIMEOUT, () -> !listener.all(LockEvent.Released.class)
-                .isEmpty());
+        time().eventually(
+                        "the release is reported",
+                        TestTime.TIMEOUT,
+                        () -> !listener.all(LockEvent.Released.class).isEmpty());
 
         assertEquals(
                 List.of(LockEvent.Acquired.class, LockEvent.Lost.class, LockEvent.Released.class), kinds(listener));
@@ -181,9 +188,12 @@ public abstract class ListenerRules extends WaitingRuleGroup {
             good.record(event);
             delivered.countDown();
         });
-        LockManager manager = environment().manager(environment().backend(), options -> options.withListener(blocking)
-                .withListener(throwing)
-                .withListener(counting));
+        LockManager manager = environment()
+                .manager(
+                        environment().backend(),
+                        options -> options.withListener(blocking)
+                                .withListener(throwing)
+                                .withListener(counting));
         DistributedLock lock =
                 environment().lockWithoutRenewal(manager, environment().newLockName(), TestTime.LONG_TTL);
 

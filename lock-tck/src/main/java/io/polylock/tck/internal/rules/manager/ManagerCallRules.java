@@ -180,9 +180,10 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
             }
         };
         requesting.complete(granted.lock.callAsync(LONG_WAIT, lease -> new CompletableFuture<>()));
-        time().eventually("the grant arrives", TestTime.TIMEOUT, () -> requesting
-                .join()
-                .isCancelled());
+        time().eventually(
+                        "the grant arrives",
+                        TestTime.TIMEOUT,
+                        () -> requesting.join().isCancelled());
 
         Queue working = new Queue(environment().faultyBackend());
         CompletableFuture<String> work = new CompletableFuture<>();
@@ -218,8 +219,10 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
             boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
             assertFalse(free, "the lock is free before the end of its minimum hold");
         }
-        time().eventually("the lock is free after its minimum hold", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, lock.name()));
+        time().eventually(
+                        "the lock is free after its minimum hold",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, lock.name()));
         Duration kept = time().since(start);
         assertTrue(kept.compareTo(minHold) >= 0, "the lock was kept for " + kept + " and not for " + minHold);
     }
@@ -263,8 +266,10 @@ public abstract class ManagerCallRules extends WaitingRuleGroup {
         LockRequest probe = environment().request(backend.lastAnsweredName(), TestTime.LONG_TTL);
         boolean free = time().observe(start, minHold, () -> other.tryAcquire(probe)) instanceof Acquisition.Granted;
         assertFalse(free, "closing the manager freed the lock");
-        time().eventually("the stored lock ends with its minimum hold", TestTime.TIMEOUT, () -> environment()
-                .isFree(other, probe.name().value()));
+        time().eventually(
+                        "the stored lock ends with its minimum hold",
+                        TestTime.TIMEOUT,
+                        () -> environment().isFree(other, probe.name().value()));
     }
 
     @Test
