@@ -18,9 +18,11 @@ require_galera() {
     require_program rsync rsync
 }
 
-require_jdk_25() {
-    local installed=(/usr/lib/jvm/*25*)
-    [ -x "${JAVA_25_HOME:=${installed[0]}}/bin/javac" ] || fail "needs a JDK 25; install one, and set JAVA_25_HOME to its directory"
+# Takes a version, and sets a variable such as JAVA_17_HOME unless the user has set it.
+require_jdk() {
+    local variable=JAVA_$1_HOME installed=(/usr/lib/jvm/*-"$1"*)
+    export "$variable=${!variable:-${installed[0]}}"
+    [ -x "${!variable}/bin/javac" ] || fail "needs a JDK $1; install one, and set $variable to its directory"
 }
 
 # Takes a variable, a directory and packages of conda-forge.

@@ -47,8 +47,11 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - if: matrix.package
         uses: mamba-org/setup-micromamba@v2
       - if: matrix.package

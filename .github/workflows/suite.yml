@@ -4,7 +4,7 @@ on:
   workflow_call:
     inputs:
       suite: {type: string, required: true}
-      java: {type: number, default: 17}
+      java: {type: number, default: 25}
 
 permissions:
   contents: read
@@ -22,14 +22,18 @@ jobs:
           distribution: temurin
           # the last version is the default
           java-version: |
+            17
             25
             ${{ inputs.java }}
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server pgbouncer mariadb-server galera-4 rsync
       - if: inputs.suite == 'long'
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ inputs.suite }}
+      - run: JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ inputs.suite }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
