@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.redisson.config.Config;
+import org.redisson.config.ConfigSupport;
 
 /**
  * Reads a configuration file of Redisson. A message about a mistake has the line and the reason, but no text of the file,
@@ -66,7 +67,8 @@ final class RedissonConfigFile {
         }
         Optional<Config> read;
         try {
-            read = Optional.ofNullable(Config.fromYAML(CODEC.matcher(text).replaceAll("#")));
+            read = Optional.ofNullable(
+                    strictParser().fromYAML(CODEC.matcher(text).replaceAll("#"), Config.class));
         } catch (Exception | LinkageError e) { // Redisson 3 declares a checked exception
             throw unreadable(file, reason(text.lines().toList(), String.valueOf(e.getMessage()), e));
         }
@@ -77,6 +79,15 @@ final class RedissonConfigFile {
                     "an address is not redis://host:port; '/', '?', '#' and '%' in its password must be percent-encoded");
         }
         return config;
+    }
+
+    /** Redisson 4.9 skips an unknown setting, such as a misspelled database, except in its parser that ignores case. */
+    private static ConfigSupport strictParser() {
+        try {
+            return new ConfigSupport(/* useCaseInsensitive= */ true);
+        } catch (NoSuchMethodError redisson3) {
+            return new ConfigSupport();
+        }
     }
 
     private static IllegalArgumentException unreadable(File file, String why) {
