@@ -155,10 +155,11 @@ class PolylockLockProviderTest {
             SimpleLock lock = new KeepAliveLockProvider(new PolylockLockProvider(manager), timer)
                     .lock(job("report", HOUR, Duration.ZERO))
                     .orElseThrow();
-            Runnable extension = timer.getQueue().element(); // run by this test, because the timer has the real clock
             for (int i = 0; i < 4; i++) {
                 clock.advance(HOUR.dividedBy(2));
-                extension.run();
+                Runnable extension = timer.getQueue().element();
+                timer.remove(extension);
+                extension.run(); // by this test, because the timer has the real clock
             }
 
             assertThat(isLocked()).isTrue();
