@@ -80,7 +80,8 @@ class FenceOnMariaDbHostsIT {
     }
 
     private Connection connect() throws SQLException {
-        return DriverManager.getConnection("jdbc:mariadb:sequential://127.0.0.1:$P,localhost:$P/polylock?user=polylock"
-                .replace("$P", "" + server.port()));
+        return DriverManager.getConnection(
+                "jdbc:mariadb:sequential://127.0.0.1:$P,localhost:$P/polylock".replace("$P", "" + server.port())
+                        + "?user=polylock&sslMode=disable&allowPublicKeyRetrieval=true");
     }
 }

@@ -179,7 +179,7 @@ class RLockComparisonIT {
                 assertThat(ported.tryLock(0, TimeUnit.SECONDS)).isEqualTo(expected);
             }
             // A renewed lock has no end, whatever its TTL is at the moment.
-            if (lead() > 0 || (expected && isRenewed && keys.remainTimeToLive(name) > WATCHDOG.toMillis() / 2)) {
+            if (lead() > 0 || (expected && keys.remainTimeToLive(name) > WATCHDOG.toMillis() / 2)) {
                 align(Difference.NEVER_SHORTENED);
             }
         }
@@ -216,10 +216,11 @@ class RLockComparisonIT {
             clock.advance(STEP);
         }
 
-        /** The extension stands in for the next renewal. */
+        /** The extension stands in for the next renewal. So does {@code forceUnlock}, which also ends the RLock's watchdog. */
         private void deleteKeys() {
             heldLease().ifPresent(lease -> {
-                keys.delete(name, old.getName());
+                keys.delete(name);
+                old.forceUnlock();
                 if (lease.isHeld() != old.isHeldByCurrentThread()) {
                     found.add(Difference.DELETION_IS_SEEN_LATER);
                 }
