@@ -72,10 +72,12 @@ class FenceAbortIT {
     }
 
     private static String url(String form) {
+        // MariaDB Connector/J 4.0 refuses the self-signed certificate of MySQL.
+        String tls = form.startsWith("mariadb") ? "sslMode=disable&allowPublicKeyRetrieval=true&" : "";
         return "jdbc:"
                 + form.replace("$P", "127.0.0.1:" + SERVERS.primaryPort())
                         .replace("$Q", "localhost:" + SERVERS.primaryPort())
                         .replace("$R", "127.0.0.1:" + SERVERS.replicaPort())
-                        .replace("?", "/polylock?user=polylock&");
+                        .replace("?", "/polylock?user=polylock&" + tls);
     }
 }
