@@ -86,7 +86,8 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <redisson.version>4.9.0</redisson.version>
+    <!-- 4.8 and 4.9 do not connect to a cluster while one replica loads its data -->
+    <redisson.version>4.7.0</redisson.version>
     <slf4j.version>2.0.20</slf4j.version>
     <spring.version>7.1.1</spring.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -771,11 +772,11 @@
     </profile>
     <profile>
       <!-- for the suite versions, which runs the compiled classes on them -->
-      <id>previous-libraries</id>
+      <id>other-libraries</id>
       <properties>
         <mariadb-java-client.version>3.5.11</mariadb-java-client.version>
         <mysql-connector-j.version>9.7.0</mysql-connector-j.version>
-        <redisson.version>4.7.0</redisson.version>
+        <redisson.version>4.9.0</redisson.version>
       </properties>
     </profile>
     <profile>

@@ -53,7 +53,7 @@ record Stack(String boot, String name, List<String> artifacts, List<String> slic
                         of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:4.0.0", JDBC_STORE),
                         of("redis", "data-redis-test", "polylockRedisStore")
                                 .withSlices("data.redis.test.autoconfigure.DataRedisTest"),
-                        of("redisson", "org.redisson:redisson-spring-boot-starter:4.9.0", "polylockRedissonStore"),
+                        of("redisson", "org.redisson:redisson-spring-boot-starter:4.7.0", "polylockRedissonStore"),
                         of("mvc", "webmvc-test actuator", "polylockExceptionResolver", "polylockMetrics")
                                 .withSlices("webmvc.test.autoconfigure.WebMvcTest"),
                         of("webflux", "webflux-test", "polylockWebExceptionHandler")
