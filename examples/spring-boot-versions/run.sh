@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 root=../..
-[ $# -gt 0 ] || set -- 3.2.12 3.5.16 4.0.10 4.1.4 4.2.1
+[ $# -gt 0 ] || set -- 3.2.12 3.5.16 4.0.10 4.1.3 4.2.1
 version=$(sed -n 's|.*<polylock>\(.*\)</polylock>.*|\1|p' pom.xml)
 
 maven() { mvn -q -B -ntp "$@"; }

@@ -145,7 +145,7 @@
       <id>boot-4.1</id>
       <activation><property><name>boot</name><value>4.1</value></property></activation>
       <properties>
-        <boot.version>4.1.4</boot.version>
+        <boot.version>4.1.3</boot.version>
         <!-- They run on 3.5 and on the newest line. -->
         <left-out>Mongo*, *CombinationsTest</left-out>
       </properties>
