@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
+import io.polylock.internal.support.BestEffort;
 import io.polylock.servers.RedisServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executors;
@@ -14,8 +20,10 @@ import java.util.concurrent.TimeUnit;
  * @param count the number of servers with the fault
  * @param kind the fault
  * @param timer pauses and resumes slow servers
+ * @param deadPorts the sockets that occupy the ports of dead servers
  */
-record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implements AutoCloseable {
+record NodeFault(int count, Kind kind, ScheduledExecutorService timer, List<Socket> deadPorts)
+        implements AutoCloseable {
 
     static final NodeFault NONE = NodeFault.parse("0 dead");
 
@@ -38,7 +46,8 @@ record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implement
         return new NodeFault(
                 Integer.parseInt(words[0]),
                 Kind.valueOf(words[1].toUpperCase(Locale.ROOT)),
-                Executors.newSingleThreadScheduledExecutor());
+                Executors.newSingleThreadScheduledExecutor(),
+                new ArrayList<>());
     }
 
     int silentServers() {
@@ -48,7 +57,7 @@ record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implement
     void begin(List<RedisServer> servers) {
         for (RedisServer server : servers.subList(0, count)) {
             switch (kind) {
-                case DEAD -> server.kill();
+                case DEAD -> killAndKeepPort(server);
                 case HANGS -> server.pause();
                 case EMPTY -> {
                     server.kill();
@@ -56,6 +65,19 @@ record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implement
                 }
                 case SLOW -> slowDown(server);
             }
+        }
+    }
+
+    /** A proxy for another node could otherwise get the port. The socket does not listen, so connections are still refused. */
+    private void killAndKeepPort(RedisServer server) {
+        server.kill();
+        Socket socket = new Socket();
+        deadPorts.add(socket);
+        try {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(server.host(), server.port()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -67,6 +89,7 @@ record NodeFault(int count, Kind kind, ScheduledExecutorService timer) implement
     /** Waits for a pause that has begun, so that no server is paused afterwards. */
     @Override
     public void close() {
+        deadPorts.forEach(socket -> BestEffort.quietly(socket::close));
         timer.shutdownNow();
         try {
             if (!timer.awaitTermination(10, TimeUnit.SECONDS)) {
