@@ -94,6 +94,24 @@ class RedisClusterFailoverIT {
     /** The former master has forgotten its replica, so it does not learn of the promotion, as if it were cut off. */
     @Test
     void leavesAFormerMasterThatSendsNoRedirection() {
+        letTheMasterForgetItsReplica();
+
+        assertThatAPromotionIsFollowed();
+    }
+
+    @Test
+    void leavesAFormerMasterThatHasReportedItsReplicaAsRemoved() {
+        letTheMasterForgetItsReplica();
+        Object unused = ask(master, Command.CONFIG, "RESETSTAT");
+        until(
+                LIMIT,
+                () -> ReplyValues.text(ask(master, Command.INFO, "commandstats"))
+                        .contains("cmdstat_cluster"));
+
+        assertThatAPromotionIsFollowed();
+    }
+
+    private void letTheMasterForgetItsReplica() {
         RedisServer replica = cluster.replicaOf(master);
         token(answered(() -> backend.tryAcquire(fresh(SAME_SLOT))));
         awaitReplication();
@@ -101,7 +119,10 @@ class RedisClusterFailoverIT {
                 LIMIT,
                 () -> ReplyValues.text(ask(replica, Command.CLIENT, "LIST")).contains("cmd=cluster"));
         Object unused = ask(master, Command.CLUSTER, "FORGET", ReplyValues.text(ask(replica, Command.CLUSTER, "MYID")));
+    }
 
+    private void assertThatAPromotionIsFollowed() {
+        RedisServer replica = cluster.replicaOf(master);
         cluster.promoteReplicaOf(master);
 
         try (LockBackend started = new RedisLockBackendFactory().open(BackendUrl.parse(replica.url()))) {

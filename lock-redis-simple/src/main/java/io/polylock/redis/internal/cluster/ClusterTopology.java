@@ -146,7 +146,7 @@ public final class ClusterTopology implements AutoCloseable {
         SlotMap read = read(address, deadline);
         Set<Host> gone = knownSlots().isPromotedIn(read, address)
                 ? Set.of() // a further query must not delay the change of the master
-                : knownSlots().goneIn(read, () -> membership.accordingTo(node(address), deadline));
+                : knownSlots().goneIn(read, address, asked -> membership.accordingTo(node(asked), deadline));
         MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             if (knownSlots().isPromotedIn(read, address)) {

@@ -16,8 +16,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
@@ -127,17 +128,28 @@ final class SlotMap {
     }
 
     /**
-     * The addresses that another map leaves out because their nodes have moved or left the cluster.
+     * The addresses that another map leaves out because their nodes have moved or left the cluster. A replica has left only if the
+     * masters have forgotten it too, because it can be promoted although the sender does not know it.
      *
-     * @param members gives the test whether an id belongs to the cluster, and is called only if an address is left out
+     * @param sender the node that reported the other map
+     * @param members asks a node for the test whether an id belongs to the cluster, and is called only if an address is left out
      */
-    Set<Host> goneIn(SlotMap other, Supplier<Predicate<String>> members) {
+    Set<Host> goneIn(SlotMap other, Host sender, Function<Host, Predicate<String>> members) {
         Map<Host, String> leftOut = new HashMap<>(ids);
         leftOut.keySet().retainAll(nodes());
         leftOut.keySet().removeAll(other.nodes());
         if (!leftOut.isEmpty()) {
-            Predicate<String> isMember = members.get();
-            leftOut.values().removeIf(id -> isMember.test(id) && !other.ids.containsValue(id));
+            Set<Host> commonMasters = masters().keySet();
+            commonMasters.retainAll(other.masters().keySet());
+            for (Host node : Stream.concat(Stream.of(sender), commonMasters.stream())
+                    .distinct()
+                    .toList()) {
+                Predicate<String> isMember = members.apply(node);
+                leftOut.values().removeIf(id -> isMember.test(id) && !other.ids.containsValue(id));
+                if (Collections.disjoint(leftOut.keySet(), replicas)) {
+                    break;
+                }
+            }
         }
         return leftOut.keySet();
     }

@@ -120,14 +120,14 @@ class ClusterTopologyTest {
 
     @Test
     void findsThePromotionOfAReplicaThatItsMasterCallsFailed() {
-        cluster.members = () -> "a\nb";
+        cluster.members = node -> "a\nb";
 
         assertThat(masterAfterAFailedReplicaIsPromoted()).contains(B);
     }
 
     @Test
     void findsThatPromotionAlsoIfTheUserMayNotListTheNodes() {
-        cluster.members = () -> {
+        cluster.members = node -> {
             throw ScriptedCluster.error("NOPERM this user has no permissions to run the 'cluster|nodes' command");
         };
 
@@ -148,7 +148,7 @@ class ClusterTopologyTest {
 
     @Test
     void trustsAMasterThatANodeWithoutConnectionToItCallsFailed() {
-        cluster.members = () -> "a\nb\nc";
+        cluster.members = node -> "a\nb\nc";
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
         cluster.report(slots("", C, B), B);
@@ -160,7 +160,7 @@ class ClusterTopologyTest {
 
     @Test
     void stopsAskingAReplicaWhoseAddressTheClusterHasDropped() {
-        cluster.members = () -> "a a:1@2 myself,master\nb :0@0 slave,fail,noaddr a";
+        cluster.members = node -> "a a:1@2 myself,master\nb :0@0 slave,fail,noaddr a";
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
 
@@ -172,7 +172,7 @@ class ClusterTopologyTest {
 
     @Test
     void stopsAskingTheFormerAddressOfAReplica() {
-        cluster.members = () -> "a\nb";
+        cluster.members = node -> "a\nb";
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
 
@@ -239,6 +239,36 @@ class ClusterTopologyTest {
         cluster.clock.advance(Duration.ofSeconds(4));
 
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
+    void findsThePromotionOfAReplicaThatAnotherNodeHasForgotten() {
+        cluster.members = node -> node.equals(C) ? "a\nc" : "a\nb\nc";
+        cluster.report(slots("", A, B, C), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", A), A);
+        cluster.report(slots("", A, C), C);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        cluster.report(slots("", B, C), B);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
+    void doesNotFollowARemovedReplicaThatPromotesItself() {
+        cluster.members = node -> "a\nc";
+        cluster.report(slots("", A, B, C), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", A, C), A, B, C);
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        cluster.report(slots("", B), B);
+        cluster.clock.advance(Duration.ofSeconds(3));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
     }
 
     private List<Host> queriesAfterAWhile() {

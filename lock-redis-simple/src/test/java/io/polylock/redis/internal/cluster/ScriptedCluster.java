@@ -34,7 +34,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.HostAndPort;
@@ -63,8 +62,8 @@ final class ScriptedCluster implements AutoCloseable {
     /** The nodes that were asked for the slots. */
     final List<Host> queries = new CopyOnWriteArrayList<>();
 
-    /** The reply to CLUSTER NODES. It matters only for the nodes that the slots leave out. */
-    volatile Supplier<String> members = () -> "";
+    /** The reply of each node to CLUSTER NODES. It matters only for the nodes that the slots leave out. */
+    volatile Function<Host, String> members = node -> "";
 
     final ClusterTopology topology = new ClusterTopology(threads, List.of(A, B, C), Node::new);
     final ClusterScriptExecutor executor = new ClusterScriptExecutor(threads, topology);
@@ -202,7 +201,7 @@ final class ScriptedCluster implements AutoCloseable {
         @Override
         public Object query(CommandArguments command, Deadline deadline) {
             if (Arrays.equals(command.get(1).getRaw(), "NODES".getBytes(UTF_8))) {
-                return members.get().getBytes(UTF_8);
+                return members.apply(address).getBytes(UTF_8);
             }
             queries.add(address);
             return Objects.requireNonNull(slots.get(address)).apply(deadline);
