@@ -139,8 +139,8 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background. They replace the known ones only if a replica reports its own promotion,
-     * because any other node may be cut off and name a former master. Any node of the cluster updates the
-     * replicas, and makes a removed master suspected. So the address of a removed node stops getting the password.
+     * because any other node may be cut off and name a former master. Any node of the cluster adds replicas, and makes a removed master
+     * suspected. The masters remove replicas. So the address of a removed node stops getting the password.
      */
     void learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);

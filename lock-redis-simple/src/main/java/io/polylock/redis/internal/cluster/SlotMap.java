@@ -18,7 +18,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
@@ -128,8 +127,8 @@ final class SlotMap {
     }
 
     /**
-     * The addresses that another map leaves out because their nodes have moved or left the cluster. A replica has left only if the
-     * masters have forgotten it too, because it can be promoted although the sender does not know it.
+     * The addresses that another map leaves out because their nodes have moved or left the cluster. A replica can be promoted although
+     * the sender has forgotten it, so it has left only if all masters that both maps name have forgotten it too.
      *
      * @param sender the node that reported the other map
      * @param members asks a node for the test whether an id belongs to the cluster, and is called only if an address is left out
@@ -138,16 +137,17 @@ final class SlotMap {
         Map<Host, String> leftOut = new HashMap<>(ids);
         leftOut.keySet().retainAll(nodes());
         leftOut.keySet().removeAll(other.nodes());
+        if (replicas.contains(sender)) {
+            leftOut.keySet().removeAll(replicas); // a silent master must not delay the next query to this replica
+        }
         if (!leftOut.isEmpty()) {
-            Set<Host> commonMasters = masters().keySet();
-            commonMasters.retainAll(other.masters().keySet());
-            for (Host node : Stream.concat(Stream.of(sender), commonMasters.stream())
-                    .distinct()
-                    .toList()) {
+            Set<Host> asked = new LinkedHashSet<>(List.of(sender));
+            masters().keySet().stream().filter(other.masters()::containsKey).forEach(asked::add);
+            for (Host node : asked) {
                 Predicate<String> isMember = members.apply(node);
                 leftOut.values().removeIf(id -> isMember.test(id) && !other.ids.containsValue(id));
                 if (Collections.disjoint(leftOut.keySet(), replicas)) {
-                    break;
+                    break; // one answer is enough for a master, which only becomes suspected
                 }
             }
         }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -242,17 +243,43 @@ class ClusterTopologyTest {
     }
 
     @Test
-    void findsThePromotionOfAReplicaThatAnotherNodeHasForgotten() {
-        cluster.members = node -> node.equals(C) ? "a\nc" : "a\nb\nc";
+    void findsThePromotionOfAReplicaThatOnlyItsMasterHasForgotten() {
+        cluster.members = node -> node.equals(A) ? "a\nc" : "a\nb\nc";
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+        cluster.report(withSecondMaster(A), A, C);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofMinutes(1));
+
+        cluster.report(withSecondMaster(B), B);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    /** The reply to CLUSTER SLOTS in which {@code C} has the first slot. */
+    private static Object withSecondMaster(Host... masterAndReplicas) {
+        List<Object> second = List.of(C.name().getBytes(UTF_8), 1L, C.name().getBytes(UTF_8));
+        return List.of(((List<?>) slots("", masterAndReplicas)).get(0), List.of(0L, 0L, second));
+    }
+
+    @Test
+    void aSilentMasterDoesNotDelayAPromotionWhileAnotherReplicaIsRemoved() {
+        cluster.members = node -> {
+            if (node.equals(A)) {
+                cluster.threads.await(new CompletableFuture<>(), LIMIT);
+                throw ScriptedCluster.noAnswer();
+            }
+            return "a\nb";
+        };
         cluster.report(slots("", A, B, C), A, B, C);
         cluster.connect();
-        cluster.report(slots("", A), A);
-        cluster.report(slots("", A, C), C);
-        cluster.silence(B);
-        cluster.clock.advance(Duration.ofSeconds(3));
+        cluster.report(slots("", A, B), B);
+        cluster.silence(A, C);
+        cluster.clock.advance(Duration.ofSeconds(1));
 
-        cluster.report(slots("", B, C), B);
-        cluster.clock.advance(Duration.ofSeconds(4));
+        cluster.report(slots("", B), B);
+        cluster.clock.advance(Duration.ofSeconds(1));
 
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
     }
