@@ -45,10 +45,9 @@ public final class ClusterTopology implements AutoCloseable {
     private final Function<Host, NodeExecutor> executorFactory;
     private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
-    /** The nodes that did not answer, or that have left the cluster, since the slots were read. */
+    /** The nodes that did not answer, and the masters that have left the cluster, since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
-    private final Membership membership = new Membership();
     private final ReentrantLock readLock = new ReentrantLock(true);
     private final Polling watch;
     private final AtomicReference<SlotMap> slots = new AtomicReference<>(SlotMap.EMPTY);
@@ -121,8 +120,23 @@ public final class ClusterTopology implements AutoCloseable {
         List<Host> masters = knownSlots().masters().keySet().stream()
                 .filter(master -> !suspected.contains(master))
                 .toList();
-        List<Host> nodes = masters.isEmpty() ? seeds : masters;
+        return anyOf(masters.isEmpty() ? seeds : masters);
+    }
+
+    /** A random known node or host of the URL, if possible one that is not suspected. Sends no request. */
+    Host anyNodeBut(Host excluded) {
+        List<Host> others = candidates().stream()
+                .filter(node -> !node.equals(excluded) && !suspected.contains(node))
+                .toList();
+        return anyOf(others.isEmpty() ? seeds : others);
+    }
+
+    private Host anyOf(List<Host> nodes) {
         return nodes.get(threads.clock().random().nextInt(nodes.size()));
+    }
+
+    boolean isSuspected(Host node) {
+        return suspected.contains(node);
     }
 
     NodeExecutor node(Host address) {
@@ -138,29 +152,30 @@ public final class ClusterTopology implements AutoCloseable {
     }
 
     /**
-     * Reads the slots from a node in the background. They replace the known ones only if a replica reports its own promotion,
-     * because any other node may be cut off and name a former master. Any node of the cluster adds replicas, and makes a removed master
-     * suspected. The masters remove replicas. So the address of a removed node stops getting the password.
+     * Reads the slots from a node in the background, and returns them. They replace the known ones only if a replica reports its own
+     * promotion, because any other node may be cut off and name a former master. Only a node that names the known masters adds replicas,
+     * because an outdated list may contain a former master, which would then report a promotion.
      */
-    void learnFrom(Host address, Deadline deadline) {
+    SlotMap learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
-        Set<Host> gone = knownSlots().isPromotedIn(read, address)
-                ? Set.of() // a further query must not delay the change of the master
-                : knownSlots().goneIn(read, address, asked -> membership.accordingTo(node(asked), deadline));
         MasterQueries.lock(readLock, threads.remaining(deadline), serverName());
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
-            } else if (knownSlots().sharesANodeWith(read)) {
-                SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withReplicasOf(read, gone)));
-                suspected.addAll(gone);
-                closeExecutors(node -> gone.contains(node) && !after.masters().containsKey(node));
-            } else {
-                throw ofAnotherCluster(address);
+            } else if (knownSlots().hasItsMastersIn(read)) {
+                slots.updateAndGet(known -> known.withReplicasOf(read));
             }
+            return read;
         } finally {
             readLock.unlock();
         }
+    }
+
+    /** Stops connecting to addresses that the cluster no longer has. A master stays in the slots until a request needs it. */
+    void remove(Set<Host> departed) {
+        SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withoutReplicas(departed)));
+        departed.stream().filter(after.masters()::containsKey).forEach(suspected::add);
+        closeExecutors(node -> departed.contains(node) && !after.masters().containsKey(node));
     }
 
     /** Records a redirection: a node said that another one has a slot. Never blocks. */
@@ -222,7 +237,8 @@ public final class ClusterTopology implements AutoCloseable {
                 if (knownSlots().isOfAnotherClusterThan(read)) {
                     foreignSeeds += seeds.contains(node) ? 1 : 0;
                     if (foreignSeeds <= seeds.size() / 2) {
-                        throw ofAnotherCluster(node);
+                        throw new LockBackendException(
+                                Outcome.NOT_APPLIED, node(node).serverName() + " belongs to another cluster");
                     }
                     SafeLog.log(
                             Level.WARNING,
@@ -241,7 +257,8 @@ public final class ClusterTopology implements AutoCloseable {
         throw failure.orElseGet(() -> RequestFailures.noTimeLeft(serverName()));
     }
 
-    private SlotMap read(Host node, Deadline deadline) {
+    /** Asks a node for the slots, and keeps the known ones. */
+    SlotMap read(Host node, Deadline deadline) {
         Object reply;
         try {
             reply = node(node).query(new CommandArguments(Command.CLUSTER).addObjects("SLOTS"), deadline);
@@ -284,10 +301,6 @@ public final class ClusterTopology implements AutoCloseable {
                 .distinct()
                 .sorted(Comparator.comparing(failing::contains))
                 .toList();
-    }
-
-    private LockBackendException ofAnotherCluster(Host node) {
-        return new LockBackendException(Outcome.NOT_APPLIED, node(node).serverName() + " belongs to another cluster");
     }
 
     private LockBackendException withoutMaster(int slot) {

@@ -16,8 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.exceptions.JedisRedirectionException;
@@ -116,42 +114,39 @@ final class SlotMap {
         return new SlotMap(changed, replicas, ids);
     }
 
-    /** The same map with the replicas of another one too, and without those that are gone. */
-    SlotMap withReplicasOf(SlotMap other, Set<Host> gone) {
+    /** The same map with the replicas of another one too. */
+    SlotMap withReplicasOf(SlotMap other) {
         Set<Host> all = new LinkedHashSet<>(replicas);
-        all.removeAll(gone);
         all.addAll(other.replicas);
         Map<Host, String> allIds = new HashMap<>(ids);
         allIds.putAll(other.ids);
         return new SlotMap(mastersBySlot, all, allIds);
     }
 
-    /**
-     * The addresses that another map leaves out because their nodes have moved or left the cluster. A replica can be promoted although
-     * the sender has forgotten it, so it has left only if all masters that both maps name have forgotten it too.
-     *
-     * @param sender the node that reported the other map
-     * @param members asks a node for the test whether an id belongs to the cluster, and is called only if an address is left out
-     */
-    Set<Host> goneIn(SlotMap other, Host sender, Function<Host, Predicate<String>> members) {
+    SlotMap withoutReplicas(Set<Host> removed) {
+        Set<Host> rest = new LinkedHashSet<>(replicas);
+        rest.removeAll(removed);
+        return new SlotMap(mastersBySlot, rest, ids);
+    }
+
+    /** The addresses of this map that another one leaves out, with the ids of their nodes. */
+    Map<Host, String> leftOutOf(SlotMap other) {
         Map<Host, String> leftOut = new HashMap<>(ids);
         leftOut.keySet().retainAll(nodes());
         leftOut.keySet().removeAll(other.nodes());
-        if (replicas.contains(sender)) {
-            leftOut.keySet().removeAll(replicas); // a silent master must not delay the next query to this replica
-        }
-        if (!leftOut.isEmpty()) {
-            Set<Host> asked = new LinkedHashSet<>(List.of(sender));
-            masters().keySet().stream().filter(other.masters()::containsKey).forEach(asked::add);
-            for (Host node : asked) {
-                Predicate<String> isMember = members.apply(node);
-                leftOut.values().removeIf(id -> isMember.test(id) && !other.ids.containsValue(id));
-                if (Collections.disjoint(leftOut.keySet(), replicas)) {
-                    break; // one answer is enough for a master, which only becomes suspected
-                }
-            }
-        }
-        return leftOut.keySet();
+        return leftOut;
+    }
+
+    /** Returns whether each master of this map is a master in another one too, at the same address or with the same id. */
+    boolean hasItsMastersIn(SlotMap other) {
+        Set<Host> addresses = other.masters().keySet();
+        List<String> otherIds = addresses.stream().map(other.ids::get).toList();
+        return masters().keySet().stream()
+                .allMatch(master -> addresses.contains(master) || otherIds.contains(ids.get(master)));
+    }
+
+    boolean hasId(String id) {
+        return ids.containsValue(id);
     }
 
     /** Returns whether another map has a node of this one, at the same address. */

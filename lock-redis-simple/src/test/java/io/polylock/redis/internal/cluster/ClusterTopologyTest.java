@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Test;
 /** How a backend learns the masters of a cluster, in virtual time. */
 class ClusterTopologyTest {
 
+    private static final Host D = new Host("d", OptionalInt.of(1));
+
     private final ScriptedCluster cluster = new ScriptedCluster();
 
     @AfterEach
@@ -177,12 +179,68 @@ class ClusterTopologyTest {
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
 
-        List<Object> moved = List.of(C.name().getBytes(UTF_8), 1L, B.name().getBytes(UTF_8));
-        List<Object> master = List.of(A.name().getBytes(UTF_8), 1L, A.name().getBytes(UTF_8));
-        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, master, moved)), A, C);
+        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, node(A, A), node(C, B))), A, C);
         cluster.silence(B);
 
         assertThat(queriesAfterAWhile()).containsOnly(A, C);
+    }
+
+    @Test
+    void keepsAskingTheNewAddressOfAReplicaThatItsMasterListsAtTheFormerOne() {
+        cluster.members = node -> "a\nb\nc";
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+        List<Object> second = List.of(0L, 0L, node(C, C));
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(A, A), node(D, B)), second), C, D);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofSeconds(30));
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(D, B)), second), C);
+        cluster.silence(D);
+        cluster.clock.advance(Duration.ofSeconds(30));
+
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(D, B)), second), D);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(D);
+    }
+
+    @Test
+    void trustsAMasterThatAnotherNodeHasForgotten() {
+        cluster.members = node -> node.equals(A) ? "a\nb\nc" : "b\nc";
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(withSecondMaster(D, B), B, C);
+        cluster.clock.advance(Duration.ofSeconds(30));
+
+        assertThat(cluster.topology.trustedMaster(SLOT)).contains(A);
+    }
+
+    /** A further read of the slots could accept those of a node that is cut off, and would drop a failed replica. */
+    @Test
+    void readsNoSlotsAfterAnOutageThatNoRequestHasSeen() {
+        cluster.members = node -> node.equals(B) ? "b\nc" : "a\nb\nc";
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(withSecondMaster(D, B), B);
+        cluster.silence(A);
+        cluster.clock.advance(Duration.ofMinutes(1));
+
+        assertThat(cluster.topology.trustedMaster(SLOT)).contains(A);
+    }
+
+    @Test
+    void doesNotReturnToAFormerMasterThatAnOutdatedNodeListsAsAReplica() {
+        cluster.members = node -> "a\nb\nc\nd";
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+
+        cluster.report(slots("", D, B, C), B);
+        cluster.report(slots("", C), C);
+        cluster.clock.advance(Duration.ofSeconds(5));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
     }
 
     @Test
@@ -259,8 +317,12 @@ class ClusterTopologyTest {
 
     /** The reply to CLUSTER SLOTS in which {@code C} has the first slot. */
     private static Object withSecondMaster(Host... masterAndReplicas) {
-        List<Object> second = List.of(C.name().getBytes(UTF_8), 1L, C.name().getBytes(UTF_8));
-        return List.of(((List<?>) slots("", masterAndReplicas)).get(0), List.of(0L, 0L, second));
+        return List.of(((List<?>) slots("", masterAndReplicas)).get(0), List.of(0L, 0L, node(C, C)));
+    }
+
+    /** A node in the reply to CLUSTER SLOTS. Its id is the name of its first address. */
+    private static List<Object> node(Host address, Host firstAddress) {
+        return List.of(address.name().getBytes(UTF_8), 1L, firstAddress.name().getBytes(UTF_8));
     }
 
     @Test
