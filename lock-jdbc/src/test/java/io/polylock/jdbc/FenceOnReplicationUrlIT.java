@@ -156,6 +156,36 @@ class FenceOnReplicationUrlIT {
         }
     }
 
+    /** The driver's {@code close} rolls back on each host to which it has a connection. */
+    @Test
+    void anAbortedHolderDoesNotWaitForASilentHostOfALoadBalancedUrl() throws Exception {
+        try (MySqlServer other = MySqlServer.start()) {
+            Connection connection = DriverManager.getConnection("jdbc:mysql:loadbalance://127.0.0.1:" + SERVER.port()
+                    + ",127.0.0.1:" + other.port() + "/polylock?user=polylock&socketTimeout=600000");
+            connection.setAutoCommit(false);
+            commitUntilOn(other, connection);
+            commitUntilOn(SERVER, connection);
+            other.pause();
+            try {
+                assertThat(db.inBackground(() -> {
+                            abortedClaim(connection).close();
+                            connection.close();
+                            return true;
+                        }))
+                        .succeedsWithin(PATIENCE);
+            } finally {
+                other.resume();
+            }
+        }
+    }
+
+    /** The driver picks a host at random after each commit. */
+    private static void commitUntilOn(MySqlServer server, Connection connection) throws SQLException {
+        for (int i = 0; i < 100 && !PlainSql.isTrue(connection, "SELECT @@port = " + server.port()); i++) {
+            connection.commit();
+        }
+    }
+
     @Test
     void aPoolCanAbortAConnectionOnWhichTheBackendRunsStatements() throws Exception {
         for (int i = 0; i < 50; i++) {

@@ -5,6 +5,7 @@ import io.polylock.internal.support.BestEffort;
 import io.polylock.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -12,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /**
  * The proxy by which Connector/J or MariaDB's driver replaces a broken connection if the URL has several hosts.
@@ -31,8 +33,6 @@ public final class FailoverProxy {
             List.of(DriverValue.of(CONNECTION, "getMultiHostParentProxy", PROXY_OF_WRAPPER));
     private static final List<DriverValue> OUTER =
             List.of(DriverValue.of(CONNECTION, "getMultiHostSafeProxy", PROXY_OF_WRAPPER));
-    private static final List<DriverValue> MARIADB_CLIENT =
-            List.of(DriverValue.of("org.mariadb.jdbc.Connection", "getClient"));
 
     private FailoverProxy() {}
 
@@ -54,15 +54,31 @@ public final class FailoverProxy {
     }
 
     /**
+     * Returns the step that ends the connections of Connector/J's proxy to all its hosts. The proxy's {@code close} would roll back on each,
+     * and wait for a silent one. The step waits for a running statement, and does nothing if there is no proxy.
+     *
+     * @param connection the result of {@link LentConnection#toPresentServer}; still open, because a closed one hides its proxy
+     * @param background closes the sockets
+     */
+    public static Runnable abortOnAllHosts(Connection connection, Executor background) {
+        Optional<InvocationHandler> handler = DriverValue.read(INNER, connection, InvocationHandler.class);
+        return () -> handler.map(found -> (Connection) Proxy.newProxyInstance(
+                        Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, found))
+                .ifPresent(proxy -> BestEffort.quietly(() -> proxy.abort(background)));
+    }
+
+    /** Returns whether MariaDB's driver has a proxy for the connection. */
+    public static boolean isOfMariaDb(Connection connection) {
+        return mariaDbProxy(connection).isPresent();
+    }
+
+    /**
      * Makes MariaDB's proxy refuse new statements, and lets the running one finish. Does nothing if there is no such proxy.
      *
      * @return the step that ends the refusal; until it runs, the proxy also ignores {@code abort} and {@code close}
      */
     public static Runnable refuseStatements(Connection connection) {
-        Optional<Object> proxy = DriverValue.read(MARIADB_CLIENT, connection, Object.class)
-                .filter(client -> DriverClasses.find(MARIADB_CLASS)
-                        .filter(type -> type.isInstance(client))
-                        .isPresent());
+        Optional<AutoCloseable> proxy = mariaDbProxy(connection);
         try {
             if (proxy.isPresent() && !connection.isClosed()) {
                 Field closed = field(proxy.get(), MARIADB_CLASS, "closed");
@@ -103,6 +119,14 @@ public final class FailoverProxy {
     /** Returns a connection whose statements do not pass through the inner proxy. Without a replication proxy, that is the lent one. */
     public static Connection withoutReplication(Connection lent) {
         return replicationProxy(lent).isPresent() ? LentConnection.toPresentServer(lent) : lent;
+    }
+
+    private static Optional<AutoCloseable> mariaDbProxy(Connection connection) {
+        return MariaDbClient.of(connection)
+                .map(MariaDbClient::client)
+                .filter(client -> DriverClasses.find(MARIADB_CLASS)
+                        .filter(type -> type.isInstance(client))
+                        .isPresent());
     }
 
     private static Optional<Object> replicationProxy(Connection connection) {
