@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jdbi.v3.core.Jdbi;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -164,18 +165,23 @@ class FenceOnReplicationUrlIT {
                     + ",127.0.0.1:" + other.port() + "/polylock?user=polylock&socketTimeout=600000");
             connection.setAutoCommit(false);
             commitUntilOn(other, connection);
+            long session = sessionOf(connection);
             commitUntilOn(SERVER, connection);
             other.pause();
             try {
                 assertThat(db.inBackground(() -> {
                             abortedClaim(connection).close();
-                            connection.close();
                             return true;
                         }))
                         .succeedsWithin(PATIENCE);
             } finally {
                 other.resume();
             }
+
+            Jdbi observer = Jdbi.create(other.url());
+            String query = "SELECT count(*) FROM information_schema.PROCESSLIST WHERE ID = " + session;
+            Eventually.until(PATIENCE, () -> observer.withHandle(handle -> FenceFixture.number(handle, query)) == 0);
+            connection.close();
         }
     }
 

@@ -54,17 +54,17 @@ public final class FailoverProxy {
     }
 
     /**
-     * Returns the step that ends the connections of Connector/J's proxy to all its hosts. The proxy's {@code close} would roll back on each,
-     * and wait for a silent one. The step waits for a running statement, and does nothing if there is no proxy.
+     * Returns the step that ends the connections of Connector/J's proxy to its other hosts. The step runs in the background, because a
+     * pool that closes the proxy keeps its lock while it waits for a silent host. It does nothing if there is no proxy.
      *
      * @param connection the result of {@link LentConnection#toPresentServer}; still open, because a closed one hides its proxy
-     * @param background closes the sockets
      */
-    public static Runnable abortOnAllHosts(Connection connection, Executor background) {
-        Optional<InvocationHandler> handler = DriverValue.read(INNER, connection, InvocationHandler.class);
-        return () -> handler.map(found -> (Connection) Proxy.newProxyInstance(
-                        Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, found))
-                .ifPresent(proxy -> BestEffort.quietly(() -> proxy.abort(background)));
+    public static Runnable abortOnOtherHosts(Connection connection, Executor background) {
+        Optional<Connection> proxy = DriverValue.read(INNER, connection, InvocationHandler.class)
+                .map(handler -> (Connection) Proxy.newProxyInstance(
+                        Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, handler));
+        return () ->
+                proxy.ifPresent(found -> background.execute(() -> BestEffort.quietly(() -> found.abort(background))));
     }
 
     /** Returns whether MariaDB's driver has a proxy for the connection. */
@@ -108,6 +108,7 @@ public final class FailoverProxy {
                     Optional.ofNullable((Connection) inner.get(proxy)).ifPresent(detached::add);
                     inner.set(proxy, standIn(inner.getType(), connection));
                 }
+                field(proxy, PROXY_CLASS, "isClosed").setBoolean(proxy, true); // for pools that do not validate
                 leaveGroup(proxy);
             } catch (ReflectiveOperationException | RuntimeException e) {
                 warn(e);

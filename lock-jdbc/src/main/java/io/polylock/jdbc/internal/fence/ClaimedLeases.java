@@ -15,6 +15,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** What a fence remembers about each lease. It keeps no lease reachable, because the manager would go on renewing that. Thread-safe. */
 public final class ClaimedLeases {
@@ -41,15 +42,11 @@ public final class ClaimedLeases {
         positions.put(lease, position);
     }
 
-    /** Runs the steps of an abort that may wait for a silent server. */
-    public Executor background() {
-        return step -> LentConnection.inBackground(threads, step);
-    }
-
     /** Plans the end of a transaction for the loss of any of the leases. Returns the step that cancels it or waits for it, and tells whether it has run. */
-    public BooleanSupplier abortOnLoss(List<Lease> leases, FenceTable.Holder holder, Runnable endOfConnection) {
+    public BooleanSupplier abortOnLoss(
+            List<Lease> leases, FenceTable.Holder holder, Consumer<Executor> endOfConnection) {
         Abort abort = new Abort(() -> {
-            endOfConnection.run();
+            endOfConnection.accept(closing -> LentConnection.inBackground(threads, closing));
             maintenance.cancelStatementOf(holder);
         });
         List<Set<Abort>> planned = leases.stream()
