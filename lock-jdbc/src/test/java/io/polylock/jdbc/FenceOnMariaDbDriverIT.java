@@ -18,6 +18,7 @@ import io.polylock.tck.RequestReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.sql.Connection;
@@ -125,7 +126,7 @@ class FenceOnMariaDbDriverIT {
     void theAbortDoesNotWaitForACancellationWithoutAnswer() throws Exception {
         try (FaultProxy proxy = FaultProxy.on(
                         new ServerSocket(),
-                        () -> new InetSocketAddress("127.0.0.1", server.port()),
+                        () -> new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()),
                         () -> FenceOnMariaDbDriverIT::cancellationsAsWork);
                 Connection connection =
                         DriverManager.getConnection(url(TWO_HOSTS, proxy.port()) + "&connectTimeout=600000")) {
