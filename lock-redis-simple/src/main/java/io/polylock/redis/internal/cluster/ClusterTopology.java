@@ -153,8 +153,7 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background, and returns them. They replace the known ones only if a replica reports its own
-     * promotion, because any other node may be cut off and name a former master. Only a node that names the known masters adds replicas,
-     * because an outdated list may contain a former master, which would then report a promotion.
+     * promotion, because any other node may be cut off and name a former master.
      */
     SlotMap learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
@@ -162,13 +161,21 @@ public final class ClusterTopology implements AutoCloseable {
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
-            } else if (knownSlots().hasItsMastersIn(read)) {
+            } else if (mayAddReplicas(address, read)) {
                 slots.updateAndGet(known -> known.withReplicasOf(read));
             }
             return read;
         } finally {
             readLock.unlock();
         }
+    }
+
+    /** A replica that names other masters may be outdated. It could list a former master, which would then report a promotion. */
+    private boolean mayAddReplicas(Host sender, SlotMap read) {
+        SlotMap known = knownSlots();
+        return known.replicas().contains(sender)
+                ? read.masters().keySet().equals(known.masters().keySet())
+                : known.sharesANodeWith(read);
     }
 
     /** Stops connecting to addresses that the cluster no longer has. A master stays in the slots until a request needs it. */

@@ -137,14 +137,6 @@ final class SlotMap {
         return leftOut;
     }
 
-    /** Returns whether each master of this map is a master in another one too, at the same address or with the same id. */
-    boolean hasItsMastersIn(SlotMap other) {
-        Set<Host> addresses = other.masters().keySet();
-        List<String> otherIds = addresses.stream().map(other.ids::get).toList();
-        return masters().keySet().stream()
-                .allMatch(master -> addresses.contains(master) || otherIds.contains(ids.get(master)));
-    }
-
     boolean hasId(String id) {
         return ids.containsValue(id);
     }

@@ -244,6 +244,22 @@ class ClusterTopologyTest {
     }
 
     @Test
+    void findsThePromotionOfANewReplicaAfterAShardHasLeft() {
+        cluster.report(withSecondMaster(A), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", A), A);
+        cluster.silence(C);
+        cluster.clock.advance(Duration.ofSeconds(10));
+        cluster.report(slots("", A, B), A, B);
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        cluster.report(slots("", B), B);
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
     void anIdleBackendSendsNothingToAMasterThatHasLeft() {
         cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
