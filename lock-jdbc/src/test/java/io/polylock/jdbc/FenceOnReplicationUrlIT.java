@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
+import org.apache.tomcat.jdbc.pool.XADataSource;
 import org.jdbi.v3.core.Jdbi;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -154,6 +155,27 @@ class FenceOnReplicationUrlIT {
             } finally {
                 replica.resume();
             }
+        }
+    }
+
+    @Test
+    void aLateHolderOnAnXaDataSourceIsNotReconnected() throws Exception {
+        Class<?> type = Class.forName("com.mysql.cj.jdbc.MysqlXADataSource");
+        Object source = type.getConstructor().newInstance();
+        type.getMethod("setUrl", String.class)
+                .invoke(
+                        source,
+                        "jdbc:mysql:loadbalance://127.0.0.1:" + SERVER.port() + ",localhost:" + SERVER.port()
+                                + "/polylock?user=polylock&sslMode=DISABLED&autoReconnect=true");
+        XADataSource pool = new XADataSource();
+        pool.setDataSource(source);
+        try (Connection connection = pool.getConnection()) {
+            abortedClaim(connection).close();
+
+            assertThatException().isThrownBy(() -> PlainSql.execute(connection, "UPDATE counter SET n = 100"));
+            assertThat(db.number("SELECT n FROM counter")).isOne();
+        } finally {
+            pool.close();
         }
     }
 

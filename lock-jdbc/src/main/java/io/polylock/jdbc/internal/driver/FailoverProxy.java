@@ -27,6 +27,7 @@ public final class FailoverProxy {
     private static final String PROXY_OF_WRAPPER = "com.mysql.cj.jdbc.ha.MultiHostMySQLConnection#thisAsProxy";
     private static final String PROXY_CLASS = "com.mysql.cj.jdbc.ha.MultiHostConnectionProxy";
     private static final String REPLICATION_CLASS = "com.mysql.cj.jdbc.ha.ReplicationConnectionProxy";
+    private static final String POOLED_CLASS = "com.mysql.cj.jdbc.WrapperBase$ConnectionErrorFiringInvocationHandler";
     private static final String MARIADB_CLASS = "org.mariadb.jdbc.client.impl.MultiPrimaryClient";
 
     private static final List<DriverValue> INNER =
@@ -37,10 +38,30 @@ public final class FailoverProxy {
     private FailoverProxy() {}
 
     /**
+     * Returns the connection that an abort must end. The connections of Connector/J's {@code XADataSource} and
+     * {@code ConnectionPoolDataSource} hide it, and its proxy, behind a further wrapper.
+     */
+    public static Connection physical(Connection lent) {
+        Connection driver = LentConnection.ofDriver(lent);
+        if (Proxy.isProxyClass(driver.getClass())) {
+            InvocationHandler handler = Proxy.getInvocationHandler(driver);
+            if (handler.getClass().getName().equals(POOLED_CLASS)) {
+                try {
+                    driver = (Connection)
+                            field(handler, POOLED_CLASS, "invokeOn").get(handler);
+                } catch (ReflectiveOperationException | RuntimeException e) {
+                    warn(e);
+                }
+            }
+        }
+        return LentConnection.toPresentServer(driver);
+    }
+
+    /**
      * Sets the flags with which Connector/J's proxy refuses all statements and opens no new connection. The flags are private, but the proxy's {@code close}
      * would wait for a running statement, and could deadlock with it. Does nothing if there is no proxy.
      *
-     * @param connection the result of {@link LentConnection#toPresentServer}
+     * @param connection the result of {@link #physical}
      */
     public static void markAsClosed(Connection connection) {
         DriverValue.read(INNER, connection, Object.class).ifPresent(proxy -> {
@@ -57,7 +78,7 @@ public final class FailoverProxy {
      * Returns the step that ends the connections of Connector/J's proxy to its other hosts. The step runs in the background, because a
      * pool that closes the proxy keeps its lock while it waits for a silent host. It does nothing if there is no proxy.
      *
-     * @param connection the result of {@link LentConnection#toPresentServer}; still open, because a closed one hides its proxy
+     * @param connection the result of {@link #physical}; still open, because a closed one hides its proxy
      */
     public static Runnable abortOnOtherHosts(Connection connection, Executor background) {
         Optional<Connection> proxy = DriverValue.read(INNER, connection, InvocationHandler.class)
@@ -94,7 +115,7 @@ public final class FailoverProxy {
     /**
      * Makes the replication proxy pass all calls to the connection. It then takes no second lock, and opens no new connection.
      *
-     * @param connection the result of {@link LentConnection#toPresentServer}
+     * @param connection the result of {@link #physical}
      * @return the inner proxies, which the caller must abort after the connection; empty without a replication proxy
      */
     public static List<Connection> detachFromReplication(Connection connection) {
