@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.polylock.Lease;
+import io.polylock.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;
@@ -24,6 +25,7 @@ import java.net.ServerSocket;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -142,6 +144,28 @@ class FenceOnMariaDbDriverIT {
             }
 
             assertThat(db.number("SELECT n FROM counter")).isOne();
+        }
+    }
+
+    /** A batch outlasts its cancellation, so the driver reconnects and repeats the transaction. */
+    @Test
+    void aTransactionThatTheDriverHasRepeatedDoesNotKeepTheRow() throws Exception {
+        try (Connection connection =
+                        DriverManager.getConnection(url(TWO_HOSTS, server.port()) + "&transactionReplay=true");
+                Statement batch = connection.createStatement()) {
+            Lease lease = db.lease("a");
+            Claim.Watch watch = claim(connection, lease);
+            for (int i = 0; i < 60; i++) {
+                batch.addBatch("DO SLEEP(0.1)");
+            }
+            assertThat(db.locks.revoke("a")).isPresent();
+            assertThatException().isThrownBy(() -> db.locks.lock("a").extend(lease));
+            BestEffort.quietly(batch::executeBatch);
+            watch.close();
+
+            FencedTransactions.of(db.jdbi).run(db.locks.lock("a"), PATIENCE, FenceFixture::increment);
+
+            assertThat(connection.isClosed()).isTrue();
         }
     }
 

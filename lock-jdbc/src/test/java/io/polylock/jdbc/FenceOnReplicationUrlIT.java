@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.Lease;
 import io.polylock.jdbc.internal.driver.DriverValue;
+import io.polylock.jdbc.internal.driver.FailoverProxy;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.servers.MySqlServer;
@@ -170,12 +171,40 @@ class FenceOnReplicationUrlIT {
         XADataSource pool = new XADataSource();
         pool.setDataSource(source);
         try (Connection connection = pool.getConnection()) {
+            assertThat(FailoverProxy.physical(connection).getClass().getSimpleName())
+                    .isEqualTo("ConnectionImpl");
             abortedClaim(connection).close();
 
             assertThatException().isThrownBy(() -> PlainSql.execute(connection, "UPDATE counter SET n = 100"));
             assertThat(db.number("SELECT n FROM counter")).isOne();
         } finally {
             pool.close();
+        }
+    }
+
+    /** A holder has that lock while the driver reads its stream. The other aborts of its lease would wait too. */
+    @Test
+    void theAbortDoesNotWaitForTheLockOfTheConnection() throws Exception {
+        try (Connection connection = DriverManager.getConnection(
+                "jdbc:mysql://127.0.0.1:" + SERVER.port() + "/polylock?user=polylock&sslMode=DISABLED")) {
+            Lease lease = db.lease("a");
+            connection.setAutoCommit(false);
+            Claim.Watch watch =
+                    db.fence.claimFirst(connection, PATIENCE, List.of(lease)).abortOnLoss();
+            ReentrantLock ofDriver = DriverValue.read(OUTER_LOCK, connection, ReentrantLock.class)
+                    .orElseThrow();
+            ofDriver.lock();
+            try {
+                awaitAbort(lease);
+
+                assertThat(db.inBackground(() -> {
+                            watch.close(); // waits for the end of the abort
+                            return true;
+                        }))
+                        .succeedsWithin(PATIENCE);
+            } finally {
+                ofDriver.unlock();
+            }
         }
     }
 
@@ -291,10 +320,14 @@ class FenceOnReplicationUrlIT {
         connection.setAutoCommit(false);
         Claim.Watch watch =
                 db.fence.claimFirst(connection, PATIENCE, List.of(lease)).abortOnLoss();
+        awaitAbort(lease);
+        return watch;
+    }
+
+    private void awaitAbort(Lease lease) throws InterruptedException {
         assertThat(db.locks.revoke("a")).isPresent();
         assertThatException().isThrownBy(() -> db.locks.lock("a").extend(lease));
         FencedTransactions.of(db.jdbi).run(db.locks.lock("a"), PATIENCE, FenceFixture::increment);
-        return watch;
     }
 
     private static long sessionOf(Connection connection) throws SQLException {

@@ -42,7 +42,8 @@ public final class FailoverProxy {
      * {@code ConnectionPoolDataSource} hide it, and its proxy, behind a further wrapper.
      */
     public static Connection physical(Connection lent) {
-        Connection driver = LentConnection.ofDriver(lent);
+        Connection driver =
+                LentConnection.ofDriver(LentConnection.ofDriver(lent)); // Tomcat unwraps only its own wrapper.
         if (Proxy.isProxyClass(driver.getClass())) {
             InvocationHandler handler = Proxy.getInvocationHandler(driver);
             if (handler.getClass().getName().equals(POOLED_CLASS)) {
@@ -98,7 +99,7 @@ public final class FailoverProxy {
      *
      * @return the step that ends the refusal; until it runs, the proxy also ignores {@code abort} and {@code close}
      */
-    public static Runnable refuseStatements(Connection connection) {
+    static Runnable refuseStatements(Connection connection) {
         Optional<AutoCloseable> proxy = mariaDbProxy(connection);
         try {
             if (proxy.isPresent() && !connection.isClosed()) {
@@ -110,6 +111,15 @@ public final class FailoverProxy {
             warn(e);
         }
         return () -> {};
+    }
+
+    /** Closes the connection that MariaDB's proxy has opened after its own close. Does nothing if there is no such proxy. */
+    static void closeAgain(Connection connection) {
+        mariaDbProxy(connection)
+                .ifPresent(proxy -> BestEffort.quietly(() -> {
+                    field(proxy, MARIADB_CLASS, "closed").setBoolean(proxy, false);
+                    proxy.close();
+                }));
     }
 
     /**
