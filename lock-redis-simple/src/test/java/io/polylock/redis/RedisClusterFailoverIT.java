@@ -99,18 +99,6 @@ class RedisClusterFailoverIT {
         assertThatAPromotionIsFollowed();
     }
 
-    @Test
-    void leavesAFormerMasterThatHasReportedItsReplicaAsRemoved() {
-        letTheMasterForgetItsReplica();
-        Object unused = ask(master, Command.CONFIG, "RESETSTAT");
-        until(
-                LIMIT,
-                () -> ReplyValues.text(ask(master, Command.INFO, "commandstats"))
-                        .contains("cmdstat_cluster"));
-
-        assertThatAPromotionIsFollowed();
-    }
-
     private void letTheMasterForgetItsReplica() {
         RedisServer replica = cluster.replicaOf(master);
         token(answered(() -> backend.tryAcquire(fresh(SAME_SLOT))));

@@ -115,28 +115,11 @@ public final class ClusterTopology implements AutoCloseable {
         return known.masters();
     }
 
-    /** A random master that is not suspected, or else a random host of the URL. Sends no request. */
-    Host anyTrustedNode() {
-        List<Host> masters = knownSlots().masters().keySet().stream()
+    /** The masters that are not suspected. Sends no request. */
+    List<Host> trustedMasters() {
+        return knownSlots().masters().keySet().stream()
                 .filter(master -> !suspected.contains(master))
                 .toList();
-        return anyOf(masters.isEmpty() ? seeds : masters);
-    }
-
-    /** A random known node or host of the URL, if possible one that is not suspected. Sends no request. */
-    Host anyNodeBut(Host excluded) {
-        List<Host> others = candidates().stream()
-                .filter(node -> !node.equals(excluded) && !suspected.contains(node))
-                .toList();
-        return anyOf(others.isEmpty() ? seeds : others);
-    }
-
-    private Host anyOf(List<Host> nodes) {
-        return nodes.get(threads.clock().random().nextInt(nodes.size()));
-    }
-
-    boolean isSuspected(Host node) {
-        return suspected.contains(node);
     }
 
     NodeExecutor node(Host address) {
@@ -153,7 +136,8 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background, and returns them. They replace the known ones only if a replica reports its own
-     * promotion, because any other node may be cut off and name a former master.
+     * promotion, because any other node may be cut off and name a former master. A node that names only known masters adds replicas.
+     * Any other may be outdated and list a former master as a replica, which would then report a promotion.
      */
     SlotMap learnFrom(Host address, Deadline deadline) {
         SlotMap read = read(address, deadline);
@@ -161,7 +145,10 @@ public final class ClusterTopology implements AutoCloseable {
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
-            } else if (mayAddReplicas(address, read)) {
+            } else if (knownSlots()
+                    .masters()
+                    .keySet()
+                    .containsAll(read.masters().keySet())) {
                 slots.updateAndGet(known -> known.withReplicasOf(read));
             }
             return read;
@@ -170,19 +157,14 @@ public final class ClusterTopology implements AutoCloseable {
         }
     }
 
-    /** A replica that names other masters may be outdated. It could list a former master, which would then report a promotion. */
-    private boolean mayAddReplicas(Host sender, SlotMap read) {
-        SlotMap known = knownSlots();
-        return known.replicas().contains(sender)
-                ? read.masters().keySet().equals(known.masters().keySet())
-                : known.sharesANodeWith(read);
-    }
-
-    /** Stops connecting to addresses that the cluster no longer has. A master stays in the slots until a request needs it. */
-    void remove(Set<Host> departed) {
-        SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withoutReplicas(departed)));
-        departed.stream().filter(after.masters()::containsKey).forEach(suspected::add);
-        closeExecutors(node -> departed.contains(node) && !after.masters().containsKey(node));
+    /** Stops connecting to an address that the cluster no longer has. A master stays in the slots until a request needs it. */
+    void remove(Host departed) {
+        SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withoutReplica(departed)));
+        if (after.masters().containsKey(departed)) {
+            suspect(departed);
+        } else {
+            closeExecutors(departed::equals);
+        }
     }
 
     /** Records a redirection: a node said that another one has a slot. Never blocks. */

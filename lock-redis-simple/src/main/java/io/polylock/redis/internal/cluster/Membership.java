@@ -9,72 +9,96 @@ import io.polylock.internal.support.SafeLog;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
+import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 
 /**
- * Tells removed and moved nodes from failed ones. CLUSTER SLOTS leaves out all three, but a failed replica can still be promoted.
+ * Removes a node that has left the cluster or its address, so that another program there does not get the password. CLUSTER SLOTS also
+ * leaves out a failed replica, which can still be promoted. So a node is removed only if it fails, and the masters have forgotten it.
  * Thread-safe.
  */
 final class Membership {
 
+    /** The time for which a node must fail before each check. A replica that is replaced at its address sooner stays known. */
+    private static final Duration GRACE = Duration.ofSeconds(20);
+
+    private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
+
+    private final BackendThreads threads;
     private final ClusterTopology topology;
+    private final Map<Host, Deadline> nextChecks = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    Membership(ClusterTopology topology) {
+    private enum Answer {
+        MEMBER,
+        FORGOTTEN,
+        NONE
+    }
+
+    Membership(BackendThreads threads, ClusterTopology topology) {
+        this.threads = threads;
         this.topology = topology;
     }
 
-    /**
-     * The known addresses whose nodes have moved or left the cluster. One node may be cut off or may have forgotten a node by mistake,
-     * so all masters that both maps name must agree. A master that still serves its slots has not left.
-     *
-     * @param read the slots that the sender has reported
-     * @throws LockBackendException if one of these masters does not answer
-     */
-    Set<Host> departed(Host sender, SlotMap read, Deadline deadline) {
-        SlotMap known = topology.knownSlots();
-        Set<Host> masters = known.masters().keySet();
-        Map<Host, String> leftOut = known.leftOutOf(read);
-        if (known.replicas().contains(sender) || !known.sharesANodeWith(read)) {
-            leftOut.keySet().retainAll(masters);
+    void answered(Host node) {
+        nextChecks.remove(node);
+    }
+
+    /** Never blocks, because the next query to a replica must not wait for a silent master. */
+    void failed(Host node) {
+        nextChecks.keySet().retainAll(topology.knownSlots().nodes());
+        Deadline check = nextChecks.computeIfAbsent(node, first -> threads.deadlineIn(GRACE));
+        if (threads.remaining(check).isZero()) {
+            Deadline next = threads.deadlineIn(GRACE);
+            nextChecks.put(node, next);
+            threads.tryExecute("replica", () -> {
+                if (isForgotten(node) && nextChecks.remove(node, next)) { // unless it has answered meanwhile
+                    topology.remove(node);
+                }
+            });
         }
-        leftOut.keySet()
-                .removeIf(
-                        node -> topology.isSuspected(node) && !known.replicas().contains(node));
-        removeMembers(leftOut, sender, () -> read, deadline);
-        for (Host master : read.masters().keySet()) {
-            if (masters.contains(master) && !master.equals(sender)) {
-                removeMembers(leftOut, master, () -> topology.read(master, deadline), deadline);
+    }
+
+    /** One master may be cut off, or may have forgotten the node by mistake, so all that answer must agree. */
+    private boolean isForgotten(Host node) {
+        boolean isForgotten = false;
+        for (Host master : topology.trustedMasters()) {
+            Answer answer = master.equals(node) ? Answer.NONE : ask(master, node);
+            if (answer == Answer.MEMBER) {
+                return false;
             }
+            isForgotten |= answer == Answer.FORGOTTEN;
         }
-        leftOut.keySet().removeIf(node -> masters.contains(node) && servesSlots(node, known, deadline));
-        return leftOut.keySet();
+        return isForgotten;
     }
 
-    /** Removes the addresses that a node announces, and those whose nodes it calls failed. */
-    private void removeMembers(Map<Host, String> addresses, Host asked, Supplier<SlotMap> slots, Deadline deadline) {
-        if (!addresses.isEmpty()) {
-            SlotMap announced = slots.get();
-            Predicate<String> isMember = accordingTo(topology.node(asked), deadline);
-            addresses.keySet().removeAll(announced.nodes());
-            addresses.values().removeIf(id -> isMember.test(id) && !announced.hasId(id));
-        }
-    }
-
-    private boolean servesSlots(Host master, SlotMap known, Deadline deadline) {
+    private Answer ask(Host master, Host node) {
         try {
+            Deadline deadline = threads.deadlineIn(TIME_LIMIT);
+            SlotMap known = topology.knownSlots();
             SlotMap read = topology.read(master, deadline);
-            return read.masters().containsKey(master) && known.sharesANodeWith(read);
+            Optional<String> id = known.idOf(node);
+            if (id.isEmpty() || !known.sharesANodeWith(read)) {
+                return Answer.NONE;
+            }
+            if (read.nodes().contains(node)) {
+                return Answer.MEMBER;
+            }
+            boolean hasMoved = read.hasId(id.get());
+            return hasMoved || !accordingTo(topology.node(master), deadline).test(id.get())
+                    ? Answer.FORGOTTEN
+                    : Answer.MEMBER;
         } catch (LockBackendException e) {
-            return false;
+            return Answer.NONE;
         }
     }
 
@@ -91,7 +115,7 @@ final class Membership {
                 SafeLog.log(
                         Level.WARNING,
                         node.serverName()
-                                + " refuses CLUSTER NODES, so the address of a removed replica may go on getting the password;"
+                                + " refuses CLUSTER NODES, so the address of a removed node may go on getting the password;"
                                 + " add the ACL rule +cluster|nodes");
             }
         }

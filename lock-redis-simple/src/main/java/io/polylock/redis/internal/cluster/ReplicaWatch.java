@@ -23,18 +23,20 @@ final class ReplicaWatch {
 
     private final BackendThreads threads;
     private final ClusterTopology topology;
+    private final Membership membership;
     private final Set<Host> unanswered = ConcurrentHashMap.newKeySet();
 
     ReplicaWatch(BackendThreads threads, ClusterTopology topology) {
         this.threads = threads;
         this.topology = topology;
+        this.membership = new Membership(threads, topology);
     }
 
     void askAll() {
         SlotMap known = topology.knownSlots();
         known.replicas().forEach(this::askOnWorker);
-        List<Host> masters = List.copyOf(known.masters().keySet());
-        if (known.replicas().size() < masters.size()) {
+        List<Host> masters = topology.trustedMasters();
+        if (known.replicas().size() < known.masters().size() && !masters.isEmpty()) {
             askOnWorker(masters.get(threads.clock().random().nextInt(masters.size())));
         }
     }
@@ -43,8 +45,14 @@ final class ReplicaWatch {
         threads.pool("replica").execute(() -> {
             if (unanswered.add(node)) {
                 try {
-                    topology.learnFrom(node, threads.deadlineIn(TIME_LIMIT));
+                    SlotMap read = topology.learnFrom(node, threads.deadlineIn(TIME_LIMIT));
+                    if (topology.knownSlots().sharesANodeWith(read)) {
+                        membership.answered(node);
+                    } else {
+                        membership.failed(node); // another cluster has its address
+                    }
                 } catch (LockBackendException e) {
+                    membership.failed(node);
                     SafeLog.log(Level.DEBUG, "a node of the cluster did not report its slots", e);
                 } finally {
                     unanswered.remove(node);

@@ -123,18 +123,15 @@ final class SlotMap {
         return new SlotMap(mastersBySlot, all, allIds);
     }
 
-    SlotMap withoutReplicas(Set<Host> removed) {
+    SlotMap withoutReplica(Host removed) {
         Set<Host> rest = new LinkedHashSet<>(replicas);
-        rest.removeAll(removed);
+        rest.remove(removed);
         return new SlotMap(mastersBySlot, rest, ids);
     }
 
-    /** The addresses of this map that another one leaves out, with the ids of their nodes. */
-    Map<Host, String> leftOutOf(SlotMap other) {
-        Map<Host, String> leftOut = new HashMap<>(ids);
-        leftOut.keySet().retainAll(nodes());
-        leftOut.keySet().removeAll(other.nodes());
-        return leftOut;
+    /** Empty for a master that only a redirection has named. */
+    Optional<String> idOf(Host node) {
+        return Optional.ofNullable(ids.get(node));
     }
 
     boolean hasId(String id) {

@@ -107,7 +107,7 @@ class ClusterTopologyTest {
 
         cluster.clock.advance(Duration.ofSeconds(2));
 
-        assertThat(cluster.queries).containsExactlyInAnyOrder(A, B, A);
+        assertThat(cluster.queries).containsExactly(A, B);
     }
 
     @Test
@@ -182,7 +182,7 @@ class ClusterTopologyTest {
         cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, node(A, A), node(C, B))), A, C);
         cluster.silence(B);
 
-        assertThat(queriesAfterAWhile()).containsOnly(A, C);
+        assertThat(queriesAfterAWhile()).containsOnly(C);
     }
 
     @Test
@@ -261,45 +261,43 @@ class ClusterTopologyTest {
 
     @Test
     void anIdleBackendSendsNothingToAMasterThatHasLeft() {
-        cluster.report(slots("", A, B), A, B, C);
+        cluster.report(withSecondMaster(A), A, B, C);
         cluster.connect();
 
-        cluster.report(slots("", C, B), B, C);
+        cluster.report(slots("", C), B, C);
         cluster.silence(A);
 
-        assertThat(queriesAfterAWhile()).contains(B);
-        assertThat(cluster.topology.trustedMaster(SLOT)).isEmpty();
+        assertThat(queriesAfterAWhile()).containsOnly(C);
         assertThat(master()).isEqualTo(C);
-        assertThat(queriesAfterAWhile()).containsOnly(B, C);
+        assertThat(cluster.queries).doesNotContain(A);
     }
 
     @Test
-    void asksTheHostsOfTheUrlAfterItsOnlyMasterHasLeft() {
-        Host former = new Host("former", OptionalInt.of(1));
-        cluster.report(slots("", former), A, B, C, former);
-        assertThat(master()).isEqualTo(former);
+    void staysWithASilentMasterWhileAHostOfTheUrlServesAnotherCluster() {
+        cluster.connect();
 
-        cluster.report(slots("", A), A, B, C);
-        cluster.silence(former);
+        cluster.report(slots("other", B), B, C);
+        cluster.silence(A);
 
-        assertThat(queriesAfterAWhile()).isNotEmpty().doesNotContain(former);
-        assertThat(master()).isEqualTo(A);
-        assertThat(cluster.queries).doesNotContain(former);
+        assertThat(queriesAfterAWhile()).containsOnly(A);
+        assertThat(cluster.topology.trustedMaster(SLOT)).contains(A);
     }
 
-    /** Redis makes a master that has given away its last slot a replica. */
+    /** The new replica may take over before any other node lists it. */
     @Test
-    void stopsAskingAMasterThatWasReshardedAndThenRemoved() {
-        Host former = new Host("former", OptionalInt.of(1));
-        cluster.report(slots("", former), A, B, C, former);
-        assertThat(master()).isEqualTo(former);
-        cluster.report(slots("", A, former), A, B, C, former);
+    void findsThePromotionOfAReplicaThatWasReplacedAtItsAddress() {
+        cluster.report(slots("", A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("", A), A);
+        cluster.silence(B);
+        cluster.clock.advance(Duration.ofSeconds(10));
+        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, node(A, A), node(B, D))), B);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, node(B, D))), B);
         cluster.clock.advance(Duration.ofSeconds(2));
 
-        cluster.report(slots("", A), A, B, C);
-        cluster.silence(former);
-
-        assertThat(queriesAfterAWhile()).isNotEmpty().doesNotContain(former);
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
     }
 
     @Test
@@ -362,22 +360,17 @@ class ClusterTopologyTest {
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
     }
 
+    /** A master that is cut off could list a former master as a replica. */
     @Test
-    void doesNotFollowARemovedReplicaThatPromotesItself() {
-        cluster.members = node -> "a\nc";
-        cluster.report(slots("", A, B, C), A, B, C);
+    void asksNoMasterWhileEnoughReplicasAnswer() {
+        cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
-        cluster.report(slots("", A, C), A, B, C);
-        cluster.clock.advance(Duration.ofSeconds(3));
 
-        cluster.report(slots("", B), B);
-        cluster.clock.advance(Duration.ofSeconds(3));
-
-        assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
+        assertThat(queriesAfterAWhile()).containsOnly(B);
     }
 
     private List<Host> queriesAfterAWhile() {
-        cluster.clock.advance(Duration.ofSeconds(3));
+        cluster.clock.advance(Duration.ofSeconds(35));
         cluster.queries.clear();
         cluster.clock.advance(Duration.ofSeconds(10));
         return List.copyOf(cluster.queries);
