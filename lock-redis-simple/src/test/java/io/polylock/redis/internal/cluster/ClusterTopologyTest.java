@@ -25,6 +25,9 @@ import org.junit.jupiter.api.Test;
 /** How a backend learns the masters of a cluster, in virtual time. */
 class ClusterTopologyTest {
 
+    /** Much longer than the 20 s for which a node must fail, because the backend chooses among the masters at random. */
+    private static final Duration UNTIL_REMOVAL = Duration.ofSeconds(90);
+
     private static final Host D = new Host("d", OptionalInt.of(1));
 
     private final ScriptedCluster cluster = new ScriptedCluster();
@@ -249,7 +252,7 @@ class ClusterTopologyTest {
         cluster.connect();
         cluster.report(slots("", A), A);
         cluster.silence(C);
-        cluster.clock.advance(Duration.ofSeconds(10));
+        cluster.clock.advance(UNTIL_REMOVAL);
         cluster.report(slots("", A, B), A, B);
         cluster.clock.advance(Duration.ofSeconds(2));
 
@@ -370,7 +373,7 @@ class ClusterTopologyTest {
     }
 
     private List<Host> queriesAfterAWhile() {
-        cluster.clock.advance(Duration.ofSeconds(35));
+        cluster.clock.advance(UNTIL_REMOVAL);
         cluster.queries.clear();
         cluster.clock.advance(Duration.ofSeconds(10));
         return List.copyOf(cluster.queries);
