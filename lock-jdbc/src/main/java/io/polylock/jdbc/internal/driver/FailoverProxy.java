@@ -113,13 +113,15 @@ public final class FailoverProxy {
         return () -> {};
     }
 
-    /** Closes the connection that MariaDB's proxy has opened after its own close. Does nothing if there is no such proxy. */
+    /**
+     * Closes the connection that MariaDB's proxy has opened during or after its own close. With a replication URL, only this field still
+     * has it. Does nothing if there is no such proxy.
+     */
     static void closeAgain(Connection connection) {
         mariaDbProxy(connection)
-                .ifPresent(proxy -> BestEffort.quietly(() -> {
-                    field(proxy, MARIADB_CLASS, "closed").setBoolean(proxy, false);
-                    proxy.close();
-                }));
+                .ifPresent(proxy -> BestEffort.quietly(() -> ((AutoCloseable)
+                                field(proxy, MARIADB_CLASS, "currentClient").get(proxy))
+                        .close()));
     }
 
     /**
