@@ -26,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
@@ -45,7 +44,7 @@ public final class ClusterTopology implements AutoCloseable {
     private final Function<Host, NodeExecutor> executorFactory;
     private final Map<Host, NodeExecutor> executors = new ConcurrentHashMap<>();
 
-    /** The nodes that did not answer, and the masters that have left the cluster, since the slots were read. */
+    /** The nodes that did not answer, or that have left the cluster, since the slots were read. */
     private final Set<Host> suspected = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock readLock = new ReentrantLock(true);
@@ -115,13 +114,6 @@ public final class ClusterTopology implements AutoCloseable {
         return known.masters();
     }
 
-    /** The masters that are not suspected. Sends no request. */
-    List<Host> trustedMasters() {
-        return knownSlots().masters().keySet().stream()
-                .filter(master -> !suspected.contains(master))
-                .toList();
-    }
-
     NodeExecutor node(Host address) {
         NodeExecutor executor = executors.computeIfAbsent(address, executorFactory);
         if (closed) {
@@ -136,7 +128,7 @@ public final class ClusterTopology implements AutoCloseable {
 
     /**
      * Reads the slots from a node in the background, and returns them. They replace the known ones only if a replica reports its own
-     * promotion, because any other node may be cut off and name a former master. A node that names only known masters adds replicas.
+     * promotion, because any other node may be cut off and name a former master. A node that names the known masters adds replicas.
      * Any other may be outdated and list a former master as a replica, which would then report a promotion.
      */
     SlotMap learnFrom(Host address, Deadline deadline) {
@@ -145,25 +137,12 @@ public final class ClusterTopology implements AutoCloseable {
         try {
             if (knownSlots().isPromotedIn(read, address)) {
                 replace(read);
-            } else if (knownSlots()
-                    .masters()
-                    .keySet()
-                    .containsAll(read.masters().keySet())) {
+            } else if (read.masters().keySet().equals(knownSlots().masters().keySet())) {
                 slots.updateAndGet(known -> known.withReplicasOf(read));
             }
             return read;
         } finally {
             readLock.unlock();
-        }
-    }
-
-    /** Stops connecting to an address that the cluster no longer has. A master stays in the slots until a request needs it. */
-    void remove(Host departed) {
-        SlotMap after = Objects.requireNonNull(slots.updateAndGet(known -> known.withoutReplica(departed)));
-        if (after.masters().containsKey(departed)) {
-            suspect(departed);
-        } else {
-            closeExecutors(departed::equals);
         }
     }
 
@@ -269,16 +248,13 @@ public final class ClusterTopology implements AutoCloseable {
         lastReadNanos = threads.clock().nanoTime();
         suspected.clear();
         watch.start();
-        closeExecutors(Predicate.not(read.nodes()::contains));
-        listener.run();
-    }
-
-    private void closeExecutors(Predicate<Host> isGone) {
+        Set<Host> members = read.nodes();
         executors.forEach((address, executor) -> {
-            if (isGone.test(address) && executors.remove(address, executor)) {
+            if (!members.contains(address) && executors.remove(address, executor)) {
                 executor.close();
             }
         });
+        listener.run();
     }
 
     /** The nodes to ask, suspected ones last. In random order, because a node that was cut off may be wrong for long. */

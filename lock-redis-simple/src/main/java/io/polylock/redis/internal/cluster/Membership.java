@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
@@ -22,13 +23,13 @@ import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Protocol.Command;
 
 /**
- * Removes a node that has left the cluster or its address, so that another program there does not get the password. CLUSTER SLOTS also
- * leaves out a failed replica, which can still be promoted. So a node is removed only if it fails, and the masters have forgotten it.
- * Thread-safe.
+ * Finds the nodes that have left the cluster or their address, so that another program there does not get the password. CLUSTER SLOTS also
+ * leaves out a failed replica, which can still be promoted. So a node has left only if it fails, and the masters have forgotten it. It stays
+ * in the slots, and is back as soon as any node lists its address. Thread-safe.
  */
 final class Membership {
 
-    /** The time for which a node must fail before each check. A replica that is replaced at its address sooner stays known. */
+    /** The time for which a node must fail before each check. A replica that is replaced at its address sooner is still polled. */
     private static final Duration GRACE = Duration.ofSeconds(20);
 
     private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
@@ -36,6 +37,7 @@ final class Membership {
     private final BackendThreads threads;
     private final ClusterTopology topology;
     private final Map<Host, Deadline> nextChecks = new ConcurrentHashMap<>();
+    private final Set<Host> departed = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     private enum Answer {
@@ -49,8 +51,16 @@ final class Membership {
         this.topology = topology;
     }
 
-    void answered(Host node) {
+    List<Host> withoutDeparted(Set<Host> nodes) {
+        return nodes.stream().filter(node -> !departed.contains(node)).toList();
+    }
+
+    void answered(Host node, SlotMap read) {
         nextChecks.remove(node);
+        if (!departed.isEmpty()) {
+            departed.removeAll(read.nodes());
+            departed.retainAll(topology.knownSlots().nodes());
+        }
     }
 
     /** Never blocks, because the next query to a replica must not wait for a silent master. */
@@ -62,7 +72,8 @@ final class Membership {
             nextChecks.put(node, next);
             threads.tryExecute("replica", () -> {
                 if (isForgotten(node) && nextChecks.remove(node, next)) { // unless it has answered meanwhile
-                    topology.remove(node);
+                    departed.add(node);
+                    topology.suspect(node);
                 }
             });
         }
@@ -71,7 +82,7 @@ final class Membership {
     /** One master may be cut off, or may have forgotten the node by mistake, so all that answer must agree. */
     private boolean isForgotten(Host node) {
         boolean isForgotten = false;
-        for (Host master : topology.trustedMasters()) {
+        for (Host master : withoutDeparted(topology.knownSlots().masters().keySet())) {
             Answer answer = master.equals(node) ? Answer.NONE : ask(master, node);
             if (answer == Answer.MEMBER) {
                 return false;

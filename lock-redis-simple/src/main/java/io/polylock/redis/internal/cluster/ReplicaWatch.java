@@ -34,9 +34,12 @@ final class ReplicaWatch {
 
     void askAll() {
         SlotMap known = topology.knownSlots();
-        known.replicas().forEach(this::askOnWorker);
-        List<Host> masters = topology.trustedMasters();
-        if (known.replicas().size() < known.masters().size() && !masters.isEmpty()) {
+        List<Host> replicas = membership.withoutDeparted(known.replicas());
+        replicas.forEach(this::askOnWorker);
+        List<Host> masters = membership.withoutDeparted(known.masters().keySet());
+        boolean lacksReplicas =
+                replicas.isEmpty() || known.replicas().size() < known.masters().size();
+        if (lacksReplicas && !masters.isEmpty()) {
             askOnWorker(masters.get(threads.clock().random().nextInt(masters.size())));
         }
     }
@@ -47,7 +50,7 @@ final class ReplicaWatch {
                 try {
                     SlotMap read = topology.learnFrom(node, threads.deadlineIn(TIME_LIMIT));
                     if (topology.knownSlots().sharesANodeWith(read)) {
-                        membership.answered(node);
+                        membership.answered(node, read);
                     } else {
                         membership.failed(node); // another cluster has its address
                     }

@@ -114,19 +114,13 @@ final class SlotMap {
         return new SlotMap(changed, replicas, ids);
     }
 
-    /** The same map with the replicas of another one too. */
+    /** The same map with the replicas of another one too. None is dropped, because a node leaves out those that it cannot reach. */
     SlotMap withReplicasOf(SlotMap other) {
         Set<Host> all = new LinkedHashSet<>(replicas);
         all.addAll(other.replicas);
         Map<Host, String> allIds = new HashMap<>(ids);
         allIds.putAll(other.ids);
         return new SlotMap(mastersBySlot, all, allIds);
-    }
-
-    SlotMap withoutReplica(Host removed) {
-        Set<Host> rest = new LinkedHashSet<>(replicas);
-        rest.remove(removed);
-        return new SlotMap(mastersBySlot, rest, ids);
     }
 
     /** Empty for a master that only a redirection has named. */

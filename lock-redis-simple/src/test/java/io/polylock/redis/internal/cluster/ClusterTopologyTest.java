@@ -247,19 +247,44 @@ class ClusterTopologyTest {
     }
 
     @Test
-    void findsThePromotionOfANewReplicaAfterAShardHasLeft() {
-        cluster.report(withSecondMaster(A), A, B, C);
+    void findsThePromotionOfAReplicaThatHasRejoinedAfterAShardWasAdded() {
+        cluster.report(slots("", A, B), A, B, C);
         cluster.connect();
-        cluster.report(slots("", A), A);
-        cluster.silence(C);
+        cluster.report(withSecondMaster(A), A);
+        cluster.silence(B);
         cluster.clock.advance(UNTIL_REMOVAL);
-        cluster.report(slots("", A, B), A, B);
+        cluster.report(withSecondMaster(A, B), A, B);
         cluster.clock.advance(Duration.ofSeconds(2));
 
-        cluster.report(slots("", B), B);
+        cluster.report(withSecondMaster(B), B);
         cluster.clock.advance(Duration.ofSeconds(2));
 
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
+    void asksASuspectedMasterForANewReplica() {
+        cluster.connect();
+        cluster.topology.suspect(A);
+        cluster.report(slots("", A, B), A, B, C);
+
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        assertThat(cluster.topology.knownSlots().replicas()).containsExactly(B);
+    }
+
+    @Test
+    void doesNotFollowAnotherClusterAtTheAddressesOfOneShard() {
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+        cluster.report(slots("other", A, B), A, B);
+        cluster.silence(C);
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        cluster.report(slots("other", B, A), A, B);
+        cluster.clock.advance(Duration.ofSeconds(2));
+
+        assertThat(cluster.topology.knownMaster(0)).contains(C);
     }
 
     @Test
