@@ -263,6 +263,20 @@ class ClusterTopologyTest {
     }
 
     @Test
+    void findsThePromotionOfANewNodeAtTheAddressOfARemovedReplica() {
+        cluster.report(withSecondMaster(A, B), A, B, C);
+        cluster.connect();
+        cluster.report(withSecondMaster(A), A, C);
+        cluster.silence(B);
+        cluster.clock.advance(UNTIL_REMOVAL);
+
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(B, D)), List.of(0L, 0L, node(C, C))), B, C);
+        cluster.clock.advance(Duration.ofMinutes(1));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
     void asksASuspectedMasterForANewReplica() {
         cluster.connect();
         cluster.topology.suspect(A);
