@@ -30,7 +30,11 @@ public final class MariaDbFailoverAbort {
 
     private MariaDbFailoverAbort() {}
 
-    /** @param background runs the steps that may wait for the server or the holder */
+    /**
+     * Ends the connection and its session.
+     *
+     * @param background runs the steps that may wait for the server or the holder
+     */
     public static void run(Connection connection, Executor background) {
         Optional<Lock> ofDriver = DriverValue.read(LOCK, connection, Lock.class);
         Optional<Lock> held = ofDriver.filter(lock -> lock.tryLock() || lockAfterCancel(connection, lock, background));
