@@ -18,27 +18,33 @@ final class MongoRows {
         return Stream.concat(shortRows(), longRows());
     }
 
+    /** Each row runs alone. Four replica sets on two cores need half a second for a request, and a writer needs five within its wait. */
     static Stream<Row<?>> shortRows() {
         String setup = "MongoDB";
         Supplier<MongoDeployment> servers = () -> new MongoDeployment("", Traffic.LIGHT);
-        return Stream.of(
-                new Row<>(setup, "`replSetStepDown`", servers, MongoDeployment::stepDown, Expected.noHarm(15)),
-                new Row<>(setup, "rolling restart", servers, MongoDeployment::restartOneByOne, Expected.noHarm(15)),
-                new Row<>(setup, "primary killed", servers, MongoDeployment::killPrimary, Expected.noHarm(20)),
-                new Row<>(
-                        "MongoDB, `w=1` in the URL",
-                        "primary cut off with one client, connections rejected",
-                        () -> new MongoDeployment("&w=1", Traffic.LIGHT),
-                        (set, trial) -> set.cutOffPrimary(trial, MongoReplicaSet.Split.REJECTING),
-                        Expected.noHarm(20)),
-                lag(5, Expected.noHarm(20)),
-                new Row<>(
+        return Stream.<Row<?>>of(
+                        new Row<>(setup, "`replSetStepDown`", servers, MongoDeployment::stepDown, Expected.noHarm(15)),
+                        new Row<>(
+                                setup,
+                                "rolling restart",
+                                servers,
+                                MongoDeployment::restartOneByOne,
+                                Expected.noHarm(15)),
+                        new Row<>(setup, "primary killed", servers, MongoDeployment::killPrimary, Expected.noHarm(20)),
+                        new Row<>(
+                                "MongoDB, `w=1` in the URL",
+                                "primary cut off with one client, connections rejected",
+                                () -> new MongoDeployment("&w=1", Traffic.LIGHT),
+                                (set, trial) -> set.cutOffPrimary(trial, MongoReplicaSet.Split.REJECTING),
+                                Expected.noHarm(20)),
+                        lag(5, Expected.noHarm(20)),
+                        new Row<>(
                                 SHARDED,
                                 "the clock of one router jumps ahead by 60 s",
                                 MongoClusterDeployment::withShardedCollection,
                                 MongoClusterDeployment::advanceClockOfRouter,
-                                Expected.noHarm(10))
-                        .alone());
+                                Expected.noHarm(10)))
+                .map(Row::alone);
     }
 
     static Stream<Row<?>> longRows() {
