@@ -32,6 +32,9 @@ final class Membership {
     /** The time for which a node must fail before each check. A replica that is replaced at its address sooner is still polled. */
     private static final Duration GRACE = Duration.ofSeconds(20);
 
+    /** The time after CLUSTER FORGET for which nodes ignore what others tell them about the forgotten one. */
+    private static final Duration BAN = Duration.ofSeconds(60);
+
     private static final Duration TIME_LIMIT = Duration.ofSeconds(2);
 
     private final BackendThreads threads;
@@ -39,6 +42,7 @@ final class Membership {
     private final Map<Host, Deadline> nextChecks = new ConcurrentHashMap<>();
     private final Set<Host> departed = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private volatile Deadline endOfBan;
 
     private enum Answer {
         MEMBER,
@@ -49,6 +53,12 @@ final class Membership {
     Membership(BackendThreads threads, ClusterTopology topology) {
         this.threads = threads;
         this.topology = topology;
+        this.endOfBan = threads.deadlineIn(Duration.ZERO);
+    }
+
+    /** Returns whether a departed node that joins again may be known only to the node through which it has joined. */
+    boolean isBanActive() {
+        return !departed.isEmpty() && !threads.remaining(endOfBan).isZero();
     }
 
     List<Host> withoutDeparted(Set<Host> nodes) {
@@ -72,6 +82,7 @@ final class Membership {
             nextChecks.put(node, next);
             threads.tryExecute("replica", () -> {
                 if (isForgotten(node) && nextChecks.remove(node, next)) { // unless it has answered meanwhile
+                    endOfBan = threads.deadlineIn(BAN);
                     departed.add(node);
                     topology.suspect(node);
                 }

@@ -4,12 +4,15 @@ package io.polylock.redis.internal.cluster;
 import io.polylock.LockBackendException;
 import io.polylock.internal.support.SafeLog;
 import io.polylock.spi.BackendUrl.Host;
+import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 
 /**
  * Reads the slots from each replica every second, to find one that has become a master. Its former master sends no redirection if
@@ -35,20 +38,25 @@ final class ReplicaWatch {
     void askAll() {
         SlotMap known = topology.knownSlots();
         List<Host> replicas = membership.withoutDeparted(known.replicas());
-        replicas.forEach(this::askOnWorker);
-        List<Host> masters = membership.withoutDeparted(known.masters().keySet());
+        replicas.forEach(replica -> askOnWorker(replica, topology::learnFrom));
+        List<Host> masters =
+                new ArrayList<>(membership.withoutDeparted(known.masters().keySet()));
         boolean lacksReplicas =
                 replicas.isEmpty() || known.replicas().size() < known.masters().size();
         if (lacksReplicas && !masters.isEmpty()) {
-            askOnWorker(masters.get(threads.clock().random().nextInt(masters.size())));
+            askOnWorker(masters.remove(threads.clock().random().nextInt(masters.size())), topology::learnFrom);
+        }
+        if (membership.isBanActive()) {
+            // These answers only end a departure. A master that is cut off could list a former master as a replica.
+            masters.forEach(master -> askOnWorker(master, topology::read));
         }
     }
 
-    private void askOnWorker(Host node) {
+    private void askOnWorker(Host node, BiFunction<Host, Deadline, SlotMap> query) {
         threads.pool("replica").execute(() -> {
             if (unanswered.add(node)) {
                 try {
-                    SlotMap read = topology.learnFrom(node, threads.deadlineIn(TIME_LIMIT));
+                    SlotMap read = query.apply(node, threads.deadlineIn(TIME_LIMIT));
                     if (topology.knownSlots().sharesANodeWith(read)) {
                         membership.answered(node, read);
                     } else {

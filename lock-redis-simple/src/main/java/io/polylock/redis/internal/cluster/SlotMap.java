@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -143,12 +144,11 @@ final class SlotMap {
         return nodes;
     }
 
-    /**
-     * Returns whether a replica of this map is a master in another one. The maps must share a node, because another cluster may have its
-     * address now. That need not be the replica, which has a new id if it was replaced.
-     */
+    /** Returns whether a replica of this map is a master in another one. Compares its id, because another cluster may have its address now. */
     boolean isPromotedIn(SlotMap other, Host replica) {
-        return replicas.contains(replica) && other.masters().containsKey(replica) && sharesANodeWith(other);
+        return replicas.contains(replica)
+                && other.masters().containsKey(replica)
+                && Objects.equals(ids.get(replica), other.ids.get(replica));
     }
 
     /** Returns whether this map has nodes, and another one has none of their ids and none of the addresses of its masters. */

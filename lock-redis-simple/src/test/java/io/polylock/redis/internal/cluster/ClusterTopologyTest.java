@@ -262,18 +262,34 @@ class ClusterTopologyTest {
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
     }
 
+    /** For a minute after CLUSTER FORGET, only the node through which a replica has joined again lists it. */
     @Test
-    void findsThePromotionOfANewNodeAtTheAddressOfARemovedReplica() {
-        cluster.report(withSecondMaster(A, B), A, B, C);
+    void findsThePromotionOfARemovedReplicaThatOnlyOneMasterListsAgain() {
+        List<Object> second = List.of(0L, 0L, node(C, C), node(D, D));
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(A, A), node(B, B)), second), A, B, C, D);
         cluster.connect();
-        cluster.report(withSecondMaster(A), A, C);
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(A, A)), second), A, C, D);
+        cluster.members = node -> "a\nc\nd";
         cluster.silence(B);
-        cluster.clock.advance(UNTIL_REMOVAL);
+        cluster.clock.advance(Duration.ofSeconds(30));
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(A, A), node(B, B)), second), B, C);
+        cluster.clock.advance(Duration.ofSeconds(2));
 
-        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(B, D)), List.of(0L, 0L, node(C, C))), B, C);
-        cluster.clock.advance(Duration.ofMinutes(1));
+        cluster.report(List.of(List.of(1L, Slots.COUNT - 1L, node(B, B)), second), B, C);
+        cluster.clock.advance(Duration.ofSeconds(2));
 
         assertThat(cluster.topology.knownMaster(SLOT)).contains(B);
+    }
+
+    @Test
+    void doesNotFollowAnotherClusterThatHasTwoOfItsFormerReplicas() {
+        cluster.report(slots("", A, B, C), A, B, C);
+        cluster.connect();
+
+        cluster.report(List.of(List.of(0L, Slots.COUNT - 1L, node(B, D), node(C, C))), B, C);
+        cluster.clock.advance(Duration.ofSeconds(4));
+
+        assertThat(cluster.topology.knownMaster(SLOT)).contains(A);
     }
 
     @Test
