@@ -56,7 +56,7 @@ final class Membership {
         this.endOfBan = threads.deadlineIn(Duration.ZERO);
     }
 
-    /** Returns whether a departed node that joins again may be known only to the node through which it has joined. */
+    /** Returns whether a node has departed within the last minute. If it joins again in that time, only one node may list it. */
     boolean isBanActive() {
         return !departed.isEmpty() && !threads.remaining(endOfBan).isZero();
     }

@@ -17,7 +17,8 @@ import java.util.function.BiFunction;
 /**
  * Reads the slots from each replica every second, to find one that has become a master. Its former master sends no redirection if
  * it is cut off from the cluster, and goes on granting locks until the node timeout. While there are fewer replicas than masters,
- * one master is asked too, because it may know a new replica. Thread-safe.
+ * one master is asked too, because it may know a new replica. {@link Membership} says which nodes are no longer asked, and when all
+ * masters are. Thread-safe.
  */
 final class ReplicaWatch {
 
@@ -47,7 +48,9 @@ final class ReplicaWatch {
             askOnWorker(masters.remove(threads.clock().random().nextInt(masters.size())), topology::learnFrom);
         }
         if (membership.isBanActive()) {
-            // These answers only end a departure. A master that is cut off could list a former master as a replica.
+            masters.removeAll(
+                    replicas); // After a redirection a node can be both, and it gets only one query at a time.
+            // These answers add no replica, because a master that is cut off could list a former master as one.
             masters.forEach(master -> askOnWorker(master, topology::read));
         }
     }
