@@ -48,8 +48,8 @@ final class ReplicaWatch {
             askOnWorker(masters.remove(threads.clock().random().nextInt(masters.size())), topology::learnFrom);
         }
         if (membership.isBanActive()) {
-            masters.removeAll(
-                    replicas); // After a redirection a node can be both, and it gets only one query at a time.
+            // After a redirection a node can be in both lists, and it gets only one query at a time.
+            masters.removeAll(replicas);
             // These answers add no replica, because a master that is cut off could list a former master as one.
             masters.forEach(master -> askOnWorker(master, topology::read));
         }
