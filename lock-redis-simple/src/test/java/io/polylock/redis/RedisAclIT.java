@@ -13,6 +13,7 @@ import io.polylock.servers.LogCapture;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.RedisUser;
+import io.polylock.servers.testing.Eventually;
 import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.AsyncQuorumMember;
@@ -118,6 +119,8 @@ class RedisAclIT {
 
                 assertThat(redis.exists("lock:mute" + i)).isFalse();
             }
+            // The thread that sends a release in the background leaves its warning to another thread.
+            Eventually.until(Duration.ofSeconds(10), () -> !warnings.messages().isEmpty());
             assertThat(warnings.messages()).singleElement().asString().contains("may not PUBLISH");
         }
     }
