@@ -30,6 +30,7 @@
   <modules>
     <module>lock-bom</module>
     <module>lock-api</module>
+    <module>lock-engine</module>
     <module>lock-tck</module>
     <!-- the first of the backends, because its tests take longest and the integrations wait for it -->
     <module>lock-jdbc</module>

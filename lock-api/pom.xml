@@ -14,7 +14,7 @@
 
   <artifactId>lock-api</artifactId>
   <name>Polylock API</name>
-  <description>The locks that applications use, the SPI that backends implement, and the one engine between them. Needs the JDK only.</description>
+  <description>The locks that applications use, and the SPI that backends implement. Needs the JDK only.</description>
 
   <dependencies>
     <dependency>
@@ -27,11 +27,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.google.errorprone</groupId>
-      <artifactId>error_prone_annotations</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -48,14 +43,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- all other modules wait for this one, so its tests use both threads of the build -->
-          <forkCount>2</forkCount>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -78,13 +65,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <excludePackageNames>io.polylock.internal.*</excludePackageNames>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -34,6 +34,11 @@
       </dependency>
       <dependency>
         <groupId>io.polylock</groupId>
+        <artifactId>lock-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.polylock</groupId>
         <artifactId>lock-redis-support</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -20,6 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "org.jdbi", "module": "jdbi3-core", "version": {"requires": "${jdbi.version}"}, "excludes": [
         {"group": "org.slf4j", "module": "*"}]},
       {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
@@ -32,6 +33,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jdbi</groupId>

@@ -20,6 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "org.mongodb", "module": "mongodb-driver-sync", "version": {"requires": "[4.11,)", "prefers": "${mongodb.version}"}}
     </gradle.dependencies>
   </properties>
@@ -28,6 +29,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>org.mongodb</groupId>

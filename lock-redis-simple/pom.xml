@@ -20,6 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
       {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}}
     </gradle.dependencies>
@@ -29,6 +30,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>

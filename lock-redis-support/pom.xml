@@ -22,6 +22,10 @@
       <artifactId>lock-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
       <scope>provided</scope>

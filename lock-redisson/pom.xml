@@ -22,6 +22,7 @@
     <!-- Redisson would raise these libraries, so they are named here, and prefer its versions -->
     <gradle.netty>4.2.16.Final</gradle.netty>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
       {"group": "org.redisson", "module": "redisson", "version": {"requires": "[3.52,)", "prefers": "${redisson.version}"}, "excludes": [
         {"group": "io.netty", "module": "*"},
@@ -49,6 +50,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>

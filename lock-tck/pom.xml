@@ -20,6 +20,7 @@
   <properties>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "org.junit.jupiter", "module": "junit-jupiter-api", "version": {"requires": "[5.12,)", "prefers": "${junit.version}"}}
     </gradle.dependencies>
   </properties>
@@ -28,6 +29,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -31,4 +31,4 @@ jobs:
       - uses: stCarolas/setup-maven@v5
         with:
           maven-version: 3.10.3
-      - run: mvn -B -ntp -pl lock-api '-Dgroups=!search' '-DexcludedGroups=long' verify
+      - run: mvn -B -ntp -pl lock-engine -am '-Dgroups=!search' '-DexcludedGroups=long' verify

@@ -35,6 +35,11 @@
     </dependency>
     <dependency>
       <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
       <artifactId>lock-tck</artifactId>
       <scope>test</scope>
     </dependency>

@@ -13,7 +13,7 @@ installed() { maven install:install-file -DpomFile="$root/$1/pom.xml" -Dfile="$r
 
 installed . pom.xml
 installed lock-bom pom.xml
-for module in lock-api lock-redis-support lock-redis-simple tools/lock-servers integrations/lock-spring-boot-starter; do
+for module in lock-api lock-engine lock-redis-support lock-redis-simple tools/lock-servers integrations/lock-spring-boot-starter; do
   installed "$module" "target/$(basename "$module")-$version.jar"
 done
 for boot; do

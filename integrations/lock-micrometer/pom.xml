@@ -32,6 +32,11 @@
       <artifactId>lock-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
       <version>${micrometer.version}</version>

@@ -33,6 +33,11 @@
       <artifactId>lock-api</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-core</artifactId>
       <version>${shedlock.version}</version>

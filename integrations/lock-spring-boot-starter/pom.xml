@@ -27,6 +27,7 @@
     <test.forks>2</test.forks>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
+      {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.2,)", "prefers": "${spring-boot.version}"}}
     </gradle.dependencies>
   </properties>
@@ -47,6 +48,10 @@
     <dependency>
       <groupId>io.polylock</groupId>
       <artifactId>lock-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.polylock</groupId>
+      <artifactId>lock-engine</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

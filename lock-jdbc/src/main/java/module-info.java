@@ -2,6 +2,7 @@
 /** Locks in a table of PostgreSQL, MySQL or MariaDB. */
 module io.polylock.jdbc {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires transitive java.sql;
     requires com.zaxxer.hikari;
     requires io.leangen.geantyref; // of Jdbi, which has no module descriptor

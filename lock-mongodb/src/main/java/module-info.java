@@ -3,6 +3,7 @@
 @SuppressWarnings({"requires-automatic", "requires-transitive-automatic"}) // the driver has no module descriptor
 module io.polylock.mongodb {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires transitive org.mongodb.driver.sync.client;
     requires org.mongodb.bson;
     requires org.mongodb.driver.core;

@@ -2,6 +2,7 @@
 /** Locks in Redis, through Jedis. */
 module io.polylock.redis {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires io.polylock.redissupport;
     requires transitive redis.clients.jedis;
     requires org.apache.commons.pool2;

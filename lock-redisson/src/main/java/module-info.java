@@ -2,6 +2,7 @@
 /** Locks on Redis, through Redisson. */
 module io.polylock.redisson {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires io.polylock.redissupport;
     requires transitive redisson;
     requires io.netty.buffer;

@@ -2,6 +2,7 @@
 /** Locks on a quorum of independent stores. */
 module io.polylock.redlock {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires static com.google.errorprone.annotations;
     requires static org.jspecify;
 

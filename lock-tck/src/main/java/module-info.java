@@ -2,6 +2,7 @@
 /** The test kit for lock backends. */
 module io.polylock.tck {
     requires transitive io.polylock;
+    requires transitive io.polylock.engine;
     requires java.instrument;
     requires static com.google.errorprone.annotations;
     requires static org.jspecify;

@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.Engine;
-import io.polylock.internal.common.Checks;
-import io.polylock.internal.common.LockOptions;
-import io.polylock.internal.common.LockOptions.Renewal;
-import io.polylock.internal.lease.LeaseHandle;
-import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -29,22 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>By default the TTL is 30 s, and the manager renews a lease after each third of the TTL until it is released. Locks
  * are not reentrant: a second call waits for the first lease, also on the same thread. Immutable.
  */
-public final class DistributedLock {
-
-    private final Engine engine;
-    private final LockName name;
-    private final LockOptions options;
-
-    DistributedLock(Engine engine, LockName name, LockOptions options) {
-        this.engine = engine;
-        this.name = name;
-        this.options = options;
-    }
+public interface DistributedLock {
 
     /** Returns the name of the lock. */
-    public String name() {
-        return name.value();
-    }
+    String name();
 
     /**
      * Returns this lock with another TTL. The TTL is the time for which the store keeps the lock after its holder has
@@ -54,14 +36,10 @@ public final class DistributedLock {
      *     used
      * @throws IllegalArgumentException if the TTL is out of range
      */
-    public DistributedLock withTtl(Duration ttl) {
-        return with(options.withTtl(ttl));
-    }
+    DistributedLock withTtl(Duration ttl);
 
     /** Returns this lock without renewal. Its leases end with the TTL. */
-    public DistributedLock withoutRenewal() {
-        return with(options.withRenewal(Renewal.NONE));
-    }
+    DistributedLock withoutRenewal();
 
     /**
      * Returns this lock with a maximum hold. After this time a lease is lost with {@link LossCause#MAX_HOLD} and no
@@ -70,9 +48,7 @@ public final class DistributedLock {
      * @param longest the maximum hold, counted from the acquisition: positive
      * @throws IllegalArgumentException if the maximum hold is not positive
      */
-    public DistributedLock withMaxHold(Duration longest) {
-        return with(options.withMaxHold(longest));
-    }
+    DistributedLock withMaxHold(Duration longest);
 
     /**
      * Returns this lock with a minimum hold, for jobs that must run only once although the clocks of the machines differ.
@@ -83,9 +59,7 @@ public final class DistributedLock {
      *     maximum hold, which is checked when the lock is used
      * @throws IllegalArgumentException if the minimum hold is out of range
      */
-    public DistributedLock withMinHold(Duration shortest) {
-        return with(options.withMinHold(shortest));
-    }
+    DistributedLock withMinHold(Duration shortest);
 
     /**
      * Returns this lock with a minimum validity. A grant with less remaining validity, because the store answered
@@ -96,9 +70,7 @@ public final class DistributedLock {
      *     maximum hold; the upper limits are checked when the lock is used
      * @throws IllegalArgumentException if the minimum validity is negative
      */
-    public DistributedLock withMinValidity(Duration least) {
-        return with(options.withMinValidity(least));
-    }
+    DistributedLock withMinValidity(Duration least);
 
     /**
      * Returns this lock with several permits: up to that many leases hold it at the same time, each with its own
@@ -109,13 +81,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the number is out of range, or if it is above 1 and the name has more than 240 code
      *     points
      */
-    public DistributedLock withPermits(int permits) {
-        LockOptions changed = options.withPermits(permits);
-        if (changed.hasPermits()) {
-            Checks.nameWithPermits(name.value());
-        }
-        return with(changed);
-    }
+    DistributedLock withPermits(int permits);
 
     /**
      * Returns this lock for reading or for writing. Readers share the lock with each other, and exclude writers. A lock without this
@@ -125,15 +91,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the mode is READ and the lock has several permits
      * @throws UnsupportedOperationException if the mode is READ and the backend has no read leases
      */
-    public DistributedLock withMode(LockMode mode) {
-        LockOptions changed = options.withMode(mode);
-        if (mode == LockMode.READ && !engine.hasReadLeases()) {
-            throw new UnsupportedOperationException("readers cannot share lock '" + name
-                    + "', because this backend does not have the feature ReadLeases;"
-                    + " use the mode WRITE, or a store with read-write locks, which a quorum is not");
-        }
-        return with(changed);
-    }
+    DistributedLock withMode(LockMode mode);
 
     /**
      * Acquires the lock, and waits until it is free if necessary. If this method throws, the caller holds no lease.
@@ -149,9 +107,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the wait is negative, or if the options of the lock contradict each other
      * @throws IllegalStateException if the manager is closed or closes during the wait
      */
-    public Lease acquire(Duration wait) throws InterruptedException {
-        return engine.calls().acquire(name, options, wait);
-    }
+    Lease acquire(Duration wait) throws InterruptedException;
 
     /**
      * Acquires the lock like {@link #acquire}, but does not block a thread. If the application completes the future
@@ -166,9 +122,7 @@ public final class DistributedLock {
      * @return a future that completes with the lease, or with the exception that {@link #acquire} would throw
      * @throws IllegalArgumentException if the wait is negative, or if the options of the lock contradict each other
      */
-    public CompletableFuture<Lease> acquireAsync(Duration wait) {
-        return engine.calls().acquireAsync(name, options, wait);
-    }
+    CompletableFuture<Lease> acquireAsync(Duration wait);
 
     /**
      * Tries to acquire the lock without waiting until it is free: with one request, or with up to one for each permit. If this method throws, the caller
@@ -181,9 +135,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the options of the lock contradict each other
      * @throws IllegalStateException if the manager is closed
      */
-    public Optional<Lease> tryAcquire() throws InterruptedException {
-        return engine.calls().tryAcquire(name, options);
-    }
+    Optional<Lease> tryAcquire() throws InterruptedException;
 
     /**
      * Waits for the lock like {@link #acquire}, but returns empty where that throws {@link LockTimeoutException}.
@@ -193,7 +145,7 @@ public final class DistributedLock {
      * @throws LockBackendException if the store did not answer or refused the request, so that it is unknown whether the lock is free
      * @throws InterruptedException if the thread was interrupted
      */
-    public Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
+    default Optional<Lease> tryAcquire(Duration wait) throws InterruptedException {
         try {
             return Optional.of(acquire(wait));
         } catch (LockTimeoutException taken) {
@@ -221,7 +173,7 @@ public final class DistributedLock {
      */
     @LowPriorityInOverloadResolution // for Kotlin, which cannot infer E
     @SuppressWarnings("overloads") // Java prefers LockBody, because it is a subtype
-    public <T extends @Nullable Object, E extends Exception> T call(Duration wait, LockBody<T, E> body)
+    default <T extends @Nullable Object, E extends Exception> T call(Duration wait, LockBody<T, E> body)
             throws E, InterruptedException {
         try (Lease lease = acquire(wait)) {
             return body.call(lease);
@@ -246,7 +198,7 @@ public final class DistributedLock {
      */
     @LowPriorityInOverloadResolution // for Kotlin, which cannot infer E
     @SuppressWarnings("overloads") // Java prefers LockTask, because it is a subtype
-    public <E extends Exception> void run(Duration wait, LockTask<E> task) throws E, InterruptedException {
+    default <E extends Exception> void run(Duration wait, LockTask<E> task) throws E, InterruptedException {
         try (Lease lease = acquire(wait)) {
             task.run(lease);
         }
@@ -262,7 +214,7 @@ public final class DistributedLock {
      * @throws Exception if the work threw it
      */
     @SuppressWarnings("overloads")
-    public <T extends @Nullable Object> T call(Duration wait, LockFunction<T> body) throws Exception {
+    default <T extends @Nullable Object> T call(Duration wait, LockFunction<T> body) throws Exception {
         return call(wait, (LockBody<T, Exception>) body::call);
     }
 
@@ -274,7 +226,7 @@ public final class DistributedLock {
      * @throws Exception if the work threw it
      */
     @SuppressWarnings("overloads")
-    public void run(Duration wait, LockAction task) throws Exception {
+    default void run(Duration wait, LockAction task) throws Exception {
         run(wait, (LockTask<Exception>) task::run);
     }
 
@@ -299,10 +251,8 @@ public final class DistributedLock {
      *     that {@link #acquire} would throw, or with {@link LeaseLostException} if the lease was lost during the work
      * @throws IllegalArgumentException if the wait is negative, or if the options of the lock contradict each other
      */
-    public <T extends @Nullable Object> CompletableFuture<T> callAsync(
-            Duration wait, Function<? super Lease, ? extends CompletionStage<T>> body) {
-        return engine.calls().callAsync(name, options, wait, body);
-    }
+    <T extends @Nullable Object> CompletableFuture<T> callAsync(
+            Duration wait, Function<? super Lease, ? extends CompletionStage<T>> body);
 
     /**
      * Renews a lease with one request, and gives it the TTL, the renewal, and the minimum and maximum hold of this lock, all
@@ -315,13 +265,7 @@ public final class DistributedLock {
      *     although the store may have the new TTL
      * @throws IllegalArgumentException if the lease is of another lock, or if the options contradict each other
      */
-    public void extend(Lease lease) {
-        engine.extender().extend(lease, name, options);
-    }
-
-    void prolong(LeaseHandle lease) {
-        engine.extender().prolong(lease, options);
-    }
+    void extend(Lease lease);
 
     /**
      * Stands for election as the leader, and returns at once. A daemon thread of the manager repeats these steps:
@@ -342,9 +286,7 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the lock has no renewal, or if its options contradict each other
      * @throws IllegalStateException if the manager is closed
      */
-    public Leadership lead(LockAction task) {
-        return new Leadership(engine.candidates().start(name, options, task));
-    }
+    Leadership lead(LockAction task);
 
     /**
      * Stands for election like {@link #lead(LockAction)}, for code that only asks {@link Leadership#isLeader()}.
@@ -353,25 +295,5 @@ public final class DistributedLock {
      * @throws IllegalArgumentException if the lock has no renewal, or if its options contradict each other
      * @throws IllegalStateException if the manager is closed
      */
-    public Leadership lead() {
-        return new Leadership(engine.candidates().start(name, options));
-    }
-
-    /** Like {@link #acquire}, but a short wait does not shorten the timeout of the first request. */
-    Lease acquireWithFullFirstAttempt(Duration wait) throws InterruptedException {
-        return engine.calls().acquireWithFullFirstAttempt(name, options, wait);
-    }
-
-    LockOptions options() {
-        return options;
-    }
-
-    @Override
-    public String toString() {
-        return (options.mode() == LockMode.READ ? "read lock '" : "lock '") + name + "'";
-    }
-
-    private DistributedLock with(LockOptions changed) {
-        return new DistributedLock(engine, name, changed);
-    }
+    Leadership lead();
 }

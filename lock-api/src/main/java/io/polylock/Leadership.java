@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.leader.Candidate;
-
 /**
  * A candidate in the election of a leader, started by {@link DistributedLock#lead(LockAction)}. It stands for election until it or
  * its manager is closed. Thread-safe.
@@ -13,21 +11,13 @@ import io.polylock.internal.leader.Candidate;
  * }
  * }</pre>
  */
-public final class Leadership implements AutoCloseable {
-
-    private final Candidate candidate;
-
-    Leadership(Candidate candidate) {
-        this.candidate = candidate;
-    }
+public interface Leadership extends AutoCloseable {
 
     /**
      * Returns whether this candidate leads now, without a request to the store. A term ends when its lease is lost, when less than
      * a third of the TTL is left because renewals fail, when the task returns, and at {@link #close}.
      */
-    public boolean isLeader() {
-        return candidate.isLeader();
-    }
+    boolean isLeader();
 
     /**
      * Stops standing for election. Interrupts a running task, and waits until it has ended and the lock is released, at most for
@@ -35,12 +25,5 @@ public final class Leadership implements AutoCloseable {
      * or the TTL ends. An interrupt ends the wait early and stays set. A call from the task itself does not wait.
      */
     @Override
-    public void close() {
-        candidate.close();
-    }
-
-    @Override
-    public String toString() {
-        return candidate.toString();
-    }
+    void close();
 }

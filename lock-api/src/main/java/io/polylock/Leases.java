@@ -1,14 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.call.SeveralLocks;
-import io.polylock.internal.lease.LeaseHandle;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * The leases on several locks that were acquired together by {@link LockManager#acquireAll}. Thread-safe.
@@ -19,22 +12,10 @@ import java.util.stream.Collectors;
  * }
  * }</pre>
  */
-public final class Leases implements AutoCloseable {
-
-    private final SeveralLocks severalLocks;
-    private final List<LeaseHandle> leases;
-    private final Map<String, Lease> byName;
-
-    Leases(SeveralLocks severalLocks, List<LeaseHandle> leases) {
-        this.severalLocks = severalLocks;
-        this.leases = List.copyOf(leases);
-        this.byName = leases.stream().collect(Collectors.toMap(Lease::lockName, lease -> lease));
-    }
+public interface Leases extends AutoCloseable {
 
     /** Returns the leases, sorted by the names of their locks. */
-    public List<Lease> all() {
-        return Collections.unmodifiableList(leases);
-    }
+    List<Lease> all();
 
     /**
      * Returns the lease on one of the locks.
@@ -42,11 +23,7 @@ public final class Leases implements AutoCloseable {
      * @param lockName the name of the lock
      * @throws IllegalArgumentException if the lock is not one of them
      */
-    public Lease lease(String lockName) {
-        return Optional.ofNullable(byName.get(lockName))
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "lock '" + lockName + "' is not one of the locks that were acquired together: " + this));
-    }
+    Lease lease(String lockName);
 
     /**
      * Releases all locks, the last one first. Like {@link Lease#close}, it throws if a lease was lost before, but only
@@ -56,27 +33,5 @@ public final class Leases implements AutoCloseable {
      * @throws LeaseLostException if a lease was lost; the losses of other leases are suppressed exceptions
      */
     @Override
-    public void close() {
-        List<LeaseHandle> reversed = new ArrayList<>(leases);
-        Collections.reverse(reversed);
-        severalLocks.release(reversed);
-        List<LeaseLostException> losses = new ArrayList<>();
-        for (LeaseHandle lease : reversed) {
-            try {
-                lease.throwIfLost();
-            } catch (LeaseLostException e) {
-                losses.add(e);
-            }
-        }
-        if (!losses.isEmpty()) {
-            LeaseLostException first = losses.get(0);
-            losses.subList(1, losses.size()).forEach(first::addSuppressed);
-            throw first;
-        }
-    }
-
-    @Override
-    public String toString() {
-        return leases.toString();
-    }
+    void close();
 }

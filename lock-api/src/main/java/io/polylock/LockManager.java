@@ -1,21 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.Engine;
-import io.polylock.internal.common.EngineSettings;
-import io.polylock.internal.common.LockOptions;
-import io.polylock.internal.discovery.Discovery;
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.Discovery;
+import io.polylock.internal.EngineProvider;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockName;
+import io.polylock.spi.LockBackendFactory;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
@@ -28,20 +24,7 @@ import java.util.function.UnaryOperator;
  * }
  * }</pre>
  */
-public final class LockManager implements AutoCloseable {
-
-    private final Engine engine;
-
-    /** The locks that each thread holds through any {@link ThreadLocks} of this manager. */
-    private final HoldTable threadHolds = new HoldTable();
-
-    LockManager(Engine engine) {
-        this.engine = engine;
-    }
-
-    HoldTable threadHolds() {
-        return threadHolds;
-    }
+public interface LockManager extends AutoCloseable {
 
     /**
      * Opens a manager on the store of a URL. The scheme of the URL selects the backend module on the class path. This
@@ -51,7 +34,7 @@ public final class LockManager implements AutoCloseable {
      * @throws IllegalArgumentException if no backend or more than one opens URLs with this scheme, or if the URL is
      *     invalid; the message contains no password
      */
-    public static LockManager open(String url) {
+    static LockManager open(String url) {
         return open(url, ManagerOptions.DEFAULTS);
     }
 
@@ -63,9 +46,12 @@ public final class LockManager implements AutoCloseable {
      * @throws IllegalArgumentException if no backend or more than one opens URLs with this scheme, or if the URL is
      *     invalid; the message contains no password
      */
-    public static LockManager open(String url, ManagerOptions options) {
+    static LockManager open(String url, ManagerOptions options) {
         Objects.requireNonNull(options, "options");
-        return of(Discovery.open(BackendUrl.parse(url)), options);
+        BackendUrl store = BackendUrl.parse(url);
+        LockBackendFactory factory = Discovery.factoryOf(store);
+        EngineProvider engine = EngineProvider.find();
+        return engine.newManager(factory.open(store), options);
     }
 
     /**
@@ -73,7 +59,7 @@ public final class LockManager implements AutoCloseable {
      *
      * @param backend for example a backend on a client that the application has already
      */
-    public static LockManager of(LockBackend backend) {
+    static LockManager of(LockBackend backend) {
         return of(backend, ManagerOptions.DEFAULTS);
     }
 
@@ -83,11 +69,11 @@ public final class LockManager implements AutoCloseable {
      * @param backend for example a backend on a client that the application has already
      * @param options the options of the manager
      */
-    public static LockManager of(LockBackend backend, ManagerOptions options) {
+    static LockManager of(LockBackend backend, ManagerOptions options) {
         ModuleVersions.requireEqual(LockManager.class);
         Objects.requireNonNull(options, "options");
         Objects.requireNonNull(backend, "backend");
-        return new LockManager(new Engine(backend, options, EngineSettings.DEFAULTS));
+        return EngineProvider.find().newManager(backend, options);
     }
 
     /**
@@ -97,9 +83,7 @@ public final class LockManager implements AutoCloseable {
      * @param name 1 to 255 code points, not blank, well-formed, without control characters
      * @throws IllegalArgumentException if the name is invalid; the message contains the reason
      */
-    public DistributedLock lock(String name) {
-        return new DistributedLock(engine, new LockName(name), LockOptions.DEFAULTS);
-    }
+    DistributedLock lock(String name);
 
     /**
      * Acquires several locks with the default options, like {@link #acquireAll(Collection, Duration, UnaryOperator)}.
@@ -109,7 +93,7 @@ public final class LockManager implements AutoCloseable {
      * @return one lease for each lock
      * @throws InterruptedException if the thread was interrupted
      */
-    public Leases acquireAll(Collection<String> names, Duration wait) throws InterruptedException {
+    default Leases acquireAll(Collection<String> names, Duration wait) throws InterruptedException {
         return acquireAll(names, wait, UnaryOperator.identity());
     }
 
@@ -132,15 +116,15 @@ public final class LockManager implements AutoCloseable {
      *     options of a lock contradict each other
      * @throws IllegalStateException if the manager is closed or closes during the wait
      */
-    public Leases acquireAll(Collection<String> names, Duration wait, UnaryOperator<DistributedLock> options)
-            throws InterruptedException {
-        if (names.isEmpty()) {
-            throw new IllegalArgumentException("acquireAll needs the name of at least one lock");
-        }
-        SortedMap<String, LockOptions> locks = new TreeMap<>();
-        names.forEach(name -> locks.put(name, options.apply(lock(name)).options()));
-        return new Leases(engine.severalLocks(), engine.severalLocks().acquire(locks, wait));
-    }
+    Leases acquireAll(Collection<String> names, Duration wait, UnaryOperator<DistributedLock> options)
+            throws InterruptedException;
+
+    /**
+     * Returns reentrant locks of this manager, as {@link ThreadLocks#of(LockManager, UnaryOperator)} does.
+     *
+     * @param options sets the options of each lock
+     */
+    ThreadLocks threadLocks(UnaryOperator<DistributedLock> options);
 
     /**
      * Sends one request to the store that changes nothing, to check whether the store answers. The first call also opens
@@ -151,9 +135,7 @@ public final class LockManager implements AutoCloseable {
      * @throws IllegalArgumentException if the timeout is out of range
      * @throws IllegalStateException if the manager is closed
      */
-    public void ping(Duration answerWithin) {
-        engine.ping(answerWithin);
-    }
+    void ping(Duration answerWithin);
 
     /**
      * Returns the holder of a lock, for operators. The answer may be outdated when it arrives, so do not use it to decide
@@ -165,9 +147,7 @@ public final class LockManager implements AutoCloseable {
      * @throws UnsupportedOperationException if the store cannot show holders
      * @throws IllegalStateException if the manager is closed
      */
-    public Optional<LockHolder> holder(String name) {
-        return engine.holder(new LockName(name));
-    }
+    Optional<LockHolder> holder(String name);
 
     /**
      * Takes a lock away from any holder, for operators. The holder notices the loss at its next renewal, so the next owner
@@ -180,9 +160,7 @@ public final class LockManager implements AutoCloseable {
      * @throws UnsupportedOperationException if the store cannot revoke locks
      * @throws IllegalStateException if the manager is closed
      */
-    public Optional<LockHolder> revoke(String name) {
-        return engine.revoke(new LockName(name));
-    }
+    Optional<LockHolder> revoke(String name);
 
     /**
      * Returns an additional feature of the store, for operating tools. Its operations throw
@@ -192,9 +170,7 @@ public final class LockManager implements AutoCloseable {
      * @param <F> the feature
      * @return empty if the store does not have the feature
      */
-    public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return engine.feature(type);
-    }
+    <F extends BackendFeature> Optional<F> feature(Class<F> type);
 
     /**
      * Closes the manager and its backend. A second call does nothing.
@@ -212,7 +188,5 @@ public final class LockManager implements AutoCloseable {
      * </ol>
      */
     @Override
-    public void close() {
-        engine.close();
-    }
+    void close();
 }

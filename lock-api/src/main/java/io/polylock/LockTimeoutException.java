@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.common.Checks;
-import io.polylock.internal.common.ProcessLabel;
+import io.polylock.internal.Checks;
+import io.polylock.internal.ProcessLabel;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +103,7 @@ public record ManagerOptions(
     /**
      * Returns these options with another clock, for tests.
      *
-     * @param newClock for example a {@link io.polylock.memory.VirtualClock}
+     * @param newClock for example a {@code io.polylock.memory.VirtualClock}
      */
     public ManagerOptions withClock(LockClock newClock) {
         return new ManagerOptions(label, answerWithin, closeGrace, newClock, listeners, connectWithin, maxWaitingCalls);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock;
 
-import io.polylock.internal.Engine;
-import io.polylock.internal.common.EngineSettings;
+import io.polylock.engine.internal.DefaultLockManager;
+import io.polylock.engine.internal.Engine;
+import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.spi.LockBackend;
 
 /** Creates managers with another engine or with other settings of the engine. */
@@ -11,7 +12,7 @@ public final class ManagerAccess {
     private ManagerAccess() {}
 
     public static LockManager of(Engine engine) {
-        return new LockManager(engine);
+        return new DefaultLockManager(engine);
     }
 
     public static LockManager with(LockBackend backend, ManagerOptions options, EngineSettings engineSettings) {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * The engine: carries out the operations of a lock manager. Not exported. Start at {@link io.polylock.internal.Engine}.
- * {@code docs/development/architecture.md} shows the path of a call, the threads and the order of the monitors.
- */
+/** Checks arguments, and finds the backend and the engine. Not an API. */
 @NullMarked
 package io.polylock.internal;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
-import io.polylock.internal.common.Checks;
+import io.polylock.internal.Checks;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

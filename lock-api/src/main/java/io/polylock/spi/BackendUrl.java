@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
-import io.polylock.internal.discovery.ForeignUrlHints;
+import io.polylock.internal.ForeignUrlHints;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

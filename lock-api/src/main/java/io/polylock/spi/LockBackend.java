@@ -2,7 +2,7 @@
 package io.polylock.spi;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.discovery.Discovery;
+import io.polylock.internal.Discovery;
 import java.util.Optional;
 
 /**
@@ -28,7 +28,7 @@ public interface LockBackend extends AutoCloseable {
      *     invalid; the message contains no password
      */
     static LockBackend open(BackendUrl url) {
-        return Discovery.open(url);
+        return Discovery.factoryOf(url).open(url);
     }
 
     /**

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
-import io.polylock.internal.concurrent.SystemClock;
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.DaemonThreads;
+import io.polylock.internal.SystemClock;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.Executor;
@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The clocks, timers, threads and random numbers of a manager. Applications use {@link #system()}, and tests can use
- * {@link io.polylock.memory.VirtualClock}, whose time passes only when a test demands it. Only tests should implement
+ * {@code io.polylock.memory.VirtualClock}, whose time passes only when a test demands it. Only tests should implement
  * this interface, because any version may add methods. Thread-safe.
  */
 public interface LockClock {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spi;
 
-import io.polylock.internal.common.Checks;
+import io.polylock.internal.Checks;
 
 /**
  * The name of a lock: 1 to 255 Unicode code points, well-formed, not blank, without control characters. Two names

@@ -2,7 +2,7 @@
 package io.polylock.spi;
 
 import io.polylock.LockMode;
-import io.polylock.internal.common.Checks;
+import io.polylock.internal.Checks;
 import java.time.Duration;
 import java.util.Objects;
 

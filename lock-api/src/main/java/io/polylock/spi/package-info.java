@@ -33,7 +33,7 @@
  *
  * <p>{@link io.polylock.spi.Deadline},
  * {@link io.polylock.spi.LockClock},
- * {@link io.polylock.spi.SignalListeners}, and the package {@code io.polylock.spi.support}.
+ * and the package {@code io.polylock.spi.support} of lock-engine.
  */
 @NullMarked
 package io.polylock.spi;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc;
 
 import io.polylock.Lease;
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.jdbc.internal.Product;
 import io.polylock.jdbc.internal.fence.ClaimedLeases;
 import io.polylock.jdbc.internal.fence.FenceConnection;

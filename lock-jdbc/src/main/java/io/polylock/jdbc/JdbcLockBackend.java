@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc;
 
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.jdbc.internal.DatabaseSelection;
 import io.polylock.jdbc.internal.SqlInspection;
 import io.polylock.jdbc.internal.SqlRenewals;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
 import io.polylock.Lease;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.DriverValue;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.PlainSql;

@@ -15,7 +15,7 @@ import io.polylock.Lease;
 import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.LockTimeoutException;
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.DaemonThreads;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.postgresql.AllOperations;
 import io.polylock.servers.testing.Eventually;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.mongodb;
 
-import io.polylock.spi.SignalListeners;
 import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.SignalListeners;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

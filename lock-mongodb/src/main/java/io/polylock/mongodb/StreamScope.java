@@ -6,7 +6,7 @@ import com.mongodb.client.model.Aggregates;
 import com.mongodb.client.model.Filters;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
-import io.polylock.spi.SignalListeners;
+import io.polylock.spi.support.SignalListeners;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.AsyncSplitPhase;
+import io.polylock.engine.internal.support.AsyncSplitPhase;
 import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;

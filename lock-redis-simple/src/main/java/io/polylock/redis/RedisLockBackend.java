@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.redis.internal.connection.JedisVersion;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.feature.RedisOperations;

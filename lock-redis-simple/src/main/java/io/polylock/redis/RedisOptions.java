@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.Objects;

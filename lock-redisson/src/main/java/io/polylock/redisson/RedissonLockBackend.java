@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson;
 
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redisson.internal.client.SentinelQuery;

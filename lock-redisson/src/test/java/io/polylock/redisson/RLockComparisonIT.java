@@ -10,7 +10,7 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.ManagerOptions;
 import io.polylock.ThreadLocks;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.memory.VirtualClock;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.TestRequests;

@@ -2,7 +2,7 @@
 package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.redlock.NodeStatus.State;
 import io.polylock.redlock.internal.node.QuorumNode;
 import io.polylock.redlock.internal.round.Quorum;

@@ -2,8 +2,8 @@
 package io.polylock.redlock;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.ModuleVersions;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.internal.ModuleVersions;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.redlock.internal.inspection.QuorumInspection;
 import io.polylock.redlock.internal.lease.AttemptLimiter;

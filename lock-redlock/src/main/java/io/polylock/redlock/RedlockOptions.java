@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.redlock.internal.node.QuorumRules;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.spi.BackendUrl;
 import java.lang.System.Logger.Level;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.spi.LockBackend;
 import io.polylock.tck.ProxyConnection.Fault;
 import io.polylock.tck.RequestReader.Kind;

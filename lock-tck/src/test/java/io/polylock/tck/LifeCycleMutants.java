@@ -396,7 +396,8 @@ final class LifeCycleMutants {
 
     /** A task of the pool runs its action only once, so the mutant takes that from the entry of the queue inside the task. */
     private static Runnable actionOf(Runnable task) {
-        Class<?> entry = assertDoesNotThrow(() -> Class.forName("io.polylock.internal.concurrent.CompletionPool$Task"));
+        Class<?> entry =
+                assertDoesNotThrow(() -> Class.forName("io.polylock.engine.internal.concurrent.CompletionPool$Task"));
         return (Runnable) fieldOf(fieldOf(fieldOf(task, Runnable.class), entry), Runnable.class);
     }
 

@@ -10,7 +10,7 @@ import io.polylock.LockEvent;
 import io.polylock.LockManager;
 import io.polylock.ManagerAccess;
 import io.polylock.ManagerOptions;
-import io.polylock.internal.common.EngineSettings;
+import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Handover;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
-import io.polylock.internal.common.EngineSettings;
-import io.polylock.internal.common.EngineSettings.Drift;
-import io.polylock.internal.common.EngineSettings.Handovers;
-import io.polylock.internal.common.EngineSettings.Polling;
-import io.polylock.internal.common.EngineSettings.Renewal;
+import io.polylock.engine.internal.common.EngineSettings;
+import io.polylock.engine.internal.common.EngineSettings.Drift;
+import io.polylock.engine.internal.common.EngineSettings.Handovers;
+import io.polylock.engine.internal.common.EngineSettings.Polling;
+import io.polylock.engine.internal.common.EngineSettings.Renewal;
 import java.time.Duration;
 
 /** Settings of the engine with wrong values. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.spi.BackendUrl;
 import java.lang.System.Logger.Level;

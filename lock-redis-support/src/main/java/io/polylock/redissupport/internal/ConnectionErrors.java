@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redissupport.internal;
 
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.security.cert.CertPathBuilderException;

@@ -117,7 +117,7 @@ record FirstCall(String url, String jars, Class<?> bare, List<String> bareArgume
 
     /** Leaves out the other jars of the benchmark, because a search for a driver or a logger opens all of them. */
     private String classPath() {
-        Pattern wanted = Pattern.compile("lock-bench|lock-api|slf4j-api|" + jars);
+        Pattern wanted = Pattern.compile("lock-bench|lock-api|lock-engine|slf4j-api|" + jars);
         return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> Files.isDirectory(Path.of(entry))
                         || wanted.matcher(Path.of(entry).getFileName().toString())

@@ -33,16 +33,16 @@ import org.junit.jupiter.api.Test;
 /** The arrows between the modules, and what may be public, for the main classes of all modules. */
 class ArchitectureTest {
 
-    private static final String[] API = {
-        "io.polylock", "io.polylock.spi..", "io.polylock.internal..", "io.polylock.memory"
-    };
+    private static final String[] API = {"io.polylock", "io.polylock.spi", "io.polylock.internal"};
+    private static final String[] API_AND_ENGINE =
+            and(API, "io.polylock.engine..", "io.polylock.spi.support", "io.polylock.memory");
     private static final String[] TOOLS = {
         "io.polylock.cli..", "io.polylock.command..", "io.polylock.servers..", "io.polylock.tck.cli.."
     };
     private static final String GUARDED_BY = "com.google.errorprone.annotations.concurrent";
     private static final String REDIS_SUPPORT = "io.polylock.redissupport..";
     private static final String KIT = "io.polylock.tck";
-    private static final String SHARED_BY_BACKENDS = "io.polylock.internal.support..";
+    private static final String SHARED_BY_BACKENDS = "io.polylock.engine.internal.support..";
 
     /** The client libraries of each backend, by its package. */
     private static final Map<String, List<String>> CLIENTS = Map.of(
@@ -86,22 +86,38 @@ class ArchitectureTest {
                 .resideInAnyPackage(API)
                 .should()
                 .onlyDependOnClassesThat()
-                .resideInAnyPackage(and(API, "java..", "jdk.jfr..", "org.jspecify..", GUARDED_BY, "kotlin.internal.."))
+                .resideInAnyPackage(and(API, "java..", "org.jspecify..", "kotlin.internal.."))
+                .check(MAIN);
+    }
+
+    @Test
+    void theApiStaysSmall() {
+        assertThat(mainSourcesOf("lock-api").flatMap(ArchitectureTest::lines).count())
+                .isBetween(1L, 3_999L);
+    }
+
+    @Test
+    void theEngineNeedsTheApiAndTheJdkAlone() {
+        classes()
+                .that()
+                .resideInAnyPackage(API_AND_ENGINE)
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(
+                        and(API_AND_ENGINE, "java..", "jdk.jfr..", "org.jspecify..", GUARDED_BY, "kotlin.internal.."))
                 .check(MAIN);
     }
 
     /** Only the hints for a missing module or a mistyped URL, and the check of versions, name a store. */
     @Test
-    void theApiKnowsNoStore() throws IOException {
+    void theApiAndTheEngineKnowNoStore() {
         Pattern store = Pattern.compile("(?i)redis|valkey|postgres|mysql|mongo|\\blua");
-        try (Stream<Path> files = Files.walk(Path.of(System.getProperty("polylock.root"), "lock-api/src/main/java"))) {
-            assertThat(files.filter(Files::isRegularFile)
-                            .filter(file -> lines(file)
-                                    .filter(line -> !line.matches("\\s*[/*].*"))
-                                    .anyMatch(store.asPredicate()))
-                            .map(file -> file.getFileName().toString()))
-                    .containsOnly("BackendUrl.java", "Discovery.java", "ForeignUrlHints.java", "ModuleVersions.java");
-        }
+        assertThat(Stream.concat(mainSourcesOf("lock-api"), mainSourcesOf("lock-engine"))
+                        .filter(file -> lines(file)
+                                .filter(line -> !line.matches("\\s*[/*].*"))
+                                .anyMatch(store.asPredicate()))
+                        .map(file -> file.getFileName().toString()))
+                .containsOnly("BackendUrl.java", "Discovery.java", "ForeignUrlHints.java", "ModuleVersions.java");
     }
 
     @Test
@@ -115,6 +131,7 @@ class ArchitectureTest {
                         REDIS_SUPPORT,
                         "io.polylock",
                         "io.polylock.spi..",
+                        "io.polylock.internal",
                         SHARED_BY_BACKENDS,
                         "java..",
                         "org.jspecify..")
@@ -137,7 +154,7 @@ class ArchitectureTest {
     void onlyTwoClassesTouchTheFlightRecorderBecauseAJvmMayLackIt() {
         noClasses()
                 .that()
-                .haveNameNotMatching("io\\.polylock\\.internal\\.event\\.Jfr(Events|Writer)(\\$.*)?")
+                .haveNameNotMatching("io\\.polylock\\.engine\\.internal\\.event\\.Jfr(Events|Writer)(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("jdk.jfr..")
@@ -157,6 +174,7 @@ class ArchitectureTest {
                     itself + "..",
                     "io.polylock",
                     "io.polylock.spi..",
+                    "io.polylock.internal",
                     SHARED_BY_BACKENDS,
                     GUARDED_BY,
                     "java..",
@@ -172,16 +190,15 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheApiUsesItsInternalPackagesExceptForSharedHelpersOfTheBackends() {
+    void onlyTheEngineAndTheBackendsUseTheInternalsOfTheEngine() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(and(and(API, REDIS_SUPPORT), backendPackages()))
+                .resideOutsideOfPackages(and(and(API_AND_ENGINE, REDIS_SUPPORT), backendPackages()))
                 .should()
                 .dependOnClassesThat(describe(
-                        "are internal, except for the package for integrations, and the form of durations",
-                        type -> type.getName().startsWith("io.polylock.internal.")
-                                && !type.getPackageName().equals("io.polylock.internal.integration")
-                                && !type.getSimpleName().equals("DurationText")))
+                        "are internal, except for the package for integrations",
+                        type -> type.getName().startsWith("io.polylock.engine.internal.")
+                                && !type.getPackageName().equals("io.polylock.engine.internal.integration")))
                 .check(MAIN);
     }
 
@@ -246,7 +263,14 @@ class ArchitectureTest {
                         || ((shown.getPackageName().equals(KIT)
                                         || shown.getPackageName().startsWith(KIT + ".internal."))
                                 && shown.getModifiers().contains(JavaModifier.ABSTRACT)));
-        classes().that().arePublic().should(be(closed)).check(MAIN);
+        // Spring proxies a manager by a subclass.
+        classes()
+                .that()
+                .arePublic()
+                .and()
+                .doNotHaveSimpleName("DefaultLockManager")
+                .should(be(closed))
+                .check(MAIN);
     }
 
     /** Each of them warns or throws if another version lacks the member. Add none. */
@@ -409,6 +433,11 @@ class ArchitectureTest {
         Path root = Path.of(System.getProperty("polylock.root"));
         return SourceTree.files()
                 .filter(file -> file.endsWith(end) && !root.relativize(file).startsWith("examples"));
+    }
+
+    private static Stream<Path> mainSourcesOf(String module) {
+        Path directory = Path.of(System.getProperty("polylock.root"), module, "src/main/java");
+        return SourceTree.files().filter(file -> file.startsWith(directory));
     }
 
     private static Stream<String> lines(Path file) {

@@ -49,7 +49,7 @@ class SourceRulesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "io.polylock.internal",
+                "io.polylock.engine.internal",
                 "io.polylock.redis",
                 "io.polylock.redisson",
                 "io.polylock.redlock.internal",

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.SafeLog;
 import java.lang.System.Logger.Level;
 import java.lang.reflect.Method;
 import java.sql.Connection;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.driver;
 
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;

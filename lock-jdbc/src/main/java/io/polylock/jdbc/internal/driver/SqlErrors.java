@@ -3,7 +3,7 @@ package io.polylock.jdbc.internal.driver;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;

@@ -3,9 +3,9 @@ package io.polylock.jdbc.internal.fence;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.ExpiringFlag;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.FailoverProxy;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.hosts;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.SqlSupplier;
 import io.polylock.jdbc.internal.hosts.Node.Role;
 import io.polylock.spi.LockClock;

@@ -2,8 +2,8 @@
 package io.polylock.jdbc.internal.hosts;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.ExpiringFlag;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.hosts.Hosts.Survey;
 import io.polylock.jdbc.internal.hosts.Node.Role;
 import io.polylock.spi.LockClock;

@@ -5,7 +5,7 @@ import static io.polylock.jdbc.internal.driver.SqlErrors.reason;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.LockTable;

@@ -4,7 +4,7 @@ package io.polylock.jdbc.internal.mysql;
 import static io.polylock.jdbc.internal.mysql.MySqlTable.names;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.TimedConnection;

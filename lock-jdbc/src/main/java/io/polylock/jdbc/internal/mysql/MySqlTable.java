@@ -4,7 +4,7 @@ package io.polylock.jdbc.internal.mysql;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.PlainSql;
 import io.polylock.jdbc.internal.driver.SqlErrors;

@@ -3,10 +3,10 @@ package io.polylock.jdbc.internal.mysql;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.RecentValues;
-import io.polylock.internal.support.SafeLog;
-import io.polylock.internal.support.SignalSubscriptions;
-import io.polylock.internal.support.SignalSubscriptions.Subscriber;
+import io.polylock.engine.internal.support.RecentValues;
+import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.mysql.sql.Interest;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
 import io.polylock.jdbc.internal.operation.OperationExecutor;

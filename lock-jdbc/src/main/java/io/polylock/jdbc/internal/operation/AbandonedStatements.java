@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.operation;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.operation;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.hosts.Node;

@@ -3,8 +3,8 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
-import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.Causes;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.SqlErrors;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.operation;
 
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.hosts.HostList;

@@ -3,7 +3,7 @@ package io.polylock.jdbc.internal.operation;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.engine.internal.support.AcquireLimiter;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
 import io.polylock.jdbc.internal.pool.PoolState;

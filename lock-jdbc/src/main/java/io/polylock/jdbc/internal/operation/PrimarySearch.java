@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.operation;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import java.time.Duration;

@@ -3,10 +3,10 @@ package io.polylock.jdbc.internal.postgresql;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.Backoff;
-import io.polylock.internal.support.ExpiringFlag;
-import io.polylock.internal.support.FullHeap;
-import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.Backoff;
+import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.FullHeap;
+import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.pool.ConnectionSource;

@@ -2,7 +2,7 @@
 package io.polylock.jdbc.internal.postgresql;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.driver.NotSentException;
 import io.polylock.jdbc.internal.driver.SqlErrors;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.queue;
 
-import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.engine.internal.support.AcquireLimiter;
 import io.polylock.jdbc.internal.driver.SqlErrors;
 import io.polylock.jdbc.internal.operation.DialectSource;
 import io.polylock.jdbc.internal.operation.OperationExecutor;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.jdbc.internal.table;
 
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.jdbc.internal.driver.TimedConnection;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
 import io.polylock.spi.Deadline;

@@ -10,7 +10,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.internal.pool.ConnectionSource;

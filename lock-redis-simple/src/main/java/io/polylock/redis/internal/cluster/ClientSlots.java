@@ -2,8 +2,8 @@
 package io.polylock.redis.internal.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.ExpiringFlag;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.LockName;

@@ -3,7 +3,7 @@ package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.RedisErrors;

@@ -4,7 +4,7 @@ package io.polylock.redis.internal.cluster;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.connection.Polling;
 import io.polylock.redis.internal.execution.NodeExecutor;

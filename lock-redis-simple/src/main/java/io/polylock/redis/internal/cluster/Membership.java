@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;

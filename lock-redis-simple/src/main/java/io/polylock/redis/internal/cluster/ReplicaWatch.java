@@ -2,7 +2,7 @@
 package io.polylock.redis.internal.cluster;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.spi.BackendUrl.Host;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;

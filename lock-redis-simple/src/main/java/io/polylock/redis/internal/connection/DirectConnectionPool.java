@@ -3,7 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redis.internal.script.TlsErrors;
 import io.polylock.spi.BackendUrl;

@@ -2,8 +2,8 @@
 package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.Causes;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;

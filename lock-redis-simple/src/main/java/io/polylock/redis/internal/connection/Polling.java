@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.connection;
 
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.FullHeap;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.FullHeap;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
 import java.lang.System.Logger.Level;

@@ -3,7 +3,7 @@ package io.polylock.redis.internal.connection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redissupport.internal.ReplyValues;
 import java.lang.System.Logger.Level;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redis.internal.script.RedisErrors;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;

@@ -2,7 +2,7 @@
 package io.polylock.redis.internal.execution;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.AcquireLimiter;
+import io.polylock.engine.internal.support.AcquireLimiter;
 import io.polylock.redis.internal.connection.ConnectionPool;
 import io.polylock.redis.internal.connection.RedisConnection;
 import io.polylock.redis.internal.script.RedisErrors;

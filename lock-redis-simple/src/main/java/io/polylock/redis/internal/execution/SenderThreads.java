@@ -2,7 +2,7 @@
 package io.polylock.redis.internal.execution;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.FullHeap;
+import io.polylock.engine.internal.support.FullHeap;
 import io.polylock.spi.LockClock.Scheduled;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.feature;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.execution.ScriptExecutor;
 import io.polylock.spi.Deadline;
 import java.lang.System.Logger.Level;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.feature;
 
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redis.internal.execution.AsyncScriptExecutor;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.spi.Acquisition;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.SignalSubscriptions;
 
 /**
  * The entry of this backend in the waiting list of a lock, read before a request for the lock is sent.

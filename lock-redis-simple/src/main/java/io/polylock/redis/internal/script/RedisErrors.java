@@ -3,7 +3,7 @@ package io.polylock.redis.internal.script;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import io.polylock.redissupport.internal.ConnectionErrors;
 import io.polylock.redissupport.internal.ServerErrors;
 import java.net.SocketTimeoutException;

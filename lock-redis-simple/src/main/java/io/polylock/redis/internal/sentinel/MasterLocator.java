@@ -4,7 +4,7 @@ package io.polylock.redis.internal.sentinel;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redis.internal.connection.MasterQueries;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.redissupport.internal.RequestFailures;

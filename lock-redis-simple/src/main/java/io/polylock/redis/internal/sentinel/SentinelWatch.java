@@ -2,7 +2,7 @@
 package io.polylock.redis.internal.sentinel;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redis.internal.connection.Polling;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.spi.BackendUrl.Host;

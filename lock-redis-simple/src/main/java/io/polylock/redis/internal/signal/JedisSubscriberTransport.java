@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.signal;
 
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.spi.Deadline;
 import java.util.function.Consumer;
 import redis.clients.jedis.JedisPubSub;

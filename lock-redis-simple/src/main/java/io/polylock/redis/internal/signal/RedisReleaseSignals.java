@@ -3,10 +3,10 @@ package io.polylock.redis.internal.signal;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.RecentValues;
-import io.polylock.internal.support.SignalSubscriptions;
-import io.polylock.internal.support.SignalSubscriptions.Remaining;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.RecentValues;
+import io.polylock.engine.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.SignalSubscriptions.Remaining;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.QueuePosition;

@@ -2,7 +2,7 @@
 package io.polylock.redis.internal.signal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.Backoff;
+import io.polylock.engine.internal.support.Backoff;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock.Scheduled;
 import java.net.SocketTimeoutException;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.memory.VirtualClock;
 import io.polylock.redis.internal.execution.NodeExecutor;
 import io.polylock.redis.internal.execution.QueueKind;

@@ -19,7 +19,7 @@ class RedisErrorsTest {
     private static final String PLACE = "Redis at host:1";
 
     @ParameterizedTest
-    @CsvFileSource(files = "../lock-api/src/test/resources/redis-errors.csv", delimiter = '|')
+    @CsvFileSource(files = "../lock-engine/src/test/resources/redis-errors.csv", delimiter = '|')
     @CsvSource(
             delimiter = '|',
             value = {

@@ -11,7 +11,7 @@ import static io.polylock.servers.testing.TestRequests.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.memory.VirtualClock;
 import io.polylock.redis.internal.sentinel.Sentinel.Master;
 import io.polylock.spi.BackendUrl.Host;

@@ -5,7 +5,7 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Causes;
+import io.polylock.engine.internal.support.Causes;
 import io.polylock.redissupport.internal.ConnectionErrors;
 import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.redissupport.internal.ServerErrors;

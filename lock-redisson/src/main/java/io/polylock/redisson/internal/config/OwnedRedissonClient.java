@@ -4,7 +4,7 @@ package io.polylock.redisson.internal.config;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
-import io.polylock.internal.support.DaemonThreads;
+import io.polylock.internal.DaemonThreads;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;

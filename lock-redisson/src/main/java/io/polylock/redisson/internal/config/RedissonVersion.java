@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.config;
 
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redissupport.internal.OneTimeLog;
 import java.io.InputStream;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
-import io.polylock.internal.support.SafeLog;
+import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redissupport.internal.EvictionWarning;
 import java.lang.System.Logger.Level;

@@ -3,7 +3,7 @@ package io.polylock.redisson.internal.execution;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.ExpiringFlag;
+import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.redisson.internal.client.BrokenConnections;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.RedissonInternals;

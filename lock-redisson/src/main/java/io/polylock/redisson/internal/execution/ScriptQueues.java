@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redisson.internal.execution;
 
-import io.polylock.internal.support.AcquireLimiter;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.AcquireLimiter;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.client.ScriptCall;
 import io.polylock.redisson.internal.client.ScriptRequest;

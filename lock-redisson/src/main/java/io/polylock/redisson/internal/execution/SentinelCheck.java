@@ -3,7 +3,7 @@ package io.polylock.redisson.internal.execution;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.BestEffort;
+import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.redisson.internal.client.RedissonErrors;
 import io.polylock.redisson.internal.client.SentinelQuery;
 import io.polylock.redisson.internal.client.SentinelQuery.View;

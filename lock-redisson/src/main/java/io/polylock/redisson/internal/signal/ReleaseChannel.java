@@ -2,9 +2,9 @@
 package io.polylock.redisson.internal.signal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SignalSubscriptions;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redissupport.internal.ReplyValues;

@@ -22,7 +22,7 @@ class ServerErrorsTest {
             LockScripts.ACQUIRE.text().lines().toList().indexOf("local time = redis.call('time')") + 1;
 
     @ParameterizedTest
-    @CsvFileSource(files = "../lock-api/src/test/resources/redis-errors.csv", delimiter = '|')
+    @CsvFileSource(files = "../lock-engine/src/test/resources/redis-errors.csv", delimiter = '|')
     void mapsAnErrorToItsOutcome(String error, Outcome outcome) {
         RedisException failure = new RedisException(error + ". channel: [id: 1] command: x");
 

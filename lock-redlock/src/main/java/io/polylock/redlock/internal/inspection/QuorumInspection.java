@@ -3,7 +3,7 @@ package io.polylock.redlock.internal.inspection;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redlock.internal.node.QuorumNode;
 import io.polylock.redlock.internal.round.Question;
 import io.polylock.redlock.internal.round.Quorum;

@@ -3,10 +3,10 @@ package io.polylock.redlock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.AnswerTimes;
-import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.QueueOrder.Age;
-import io.polylock.internal.support.RequestLimiter;
+import io.polylock.engine.internal.support.AnswerTimes;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.engine.internal.support.QueueOrder.Age;
+import io.polylock.engine.internal.support.RequestLimiter;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;

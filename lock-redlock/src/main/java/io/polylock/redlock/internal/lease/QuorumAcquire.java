@@ -3,7 +3,7 @@ package io.polylock.redlock.internal.lease;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.redlock.internal.lease.QuorumDecision.Purpose;
 import io.polylock.redlock.internal.lease.QuorumDecision.Verdict;

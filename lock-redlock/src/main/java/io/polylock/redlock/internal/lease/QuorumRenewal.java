@@ -2,7 +2,7 @@
 package io.polylock.redlock.internal.lease;
 
 import io.polylock.LockBackendException;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.redlock.internal.node.QuorumNode;
 import io.polylock.redlock.internal.round.Quorum;
 import io.polylock.redlock.internal.round.Round;

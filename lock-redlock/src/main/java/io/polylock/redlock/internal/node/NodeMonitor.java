@@ -2,7 +2,7 @@
 package io.polylock.redlock.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;

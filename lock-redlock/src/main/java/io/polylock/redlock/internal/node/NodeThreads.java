@@ -3,7 +3,7 @@ package io.polylock.redlock.internal.node;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.Futures;
+import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.LockClock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock.internal.node;
 
-import io.polylock.internal.support.BestEffort;
-import io.polylock.internal.support.DurationText;
-import io.polylock.internal.support.Futures;
-import io.polylock.internal.support.SafeLog;
-import io.polylock.internal.support.WarningLog;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.engine.internal.support.WarningLog;
+import io.polylock.internal.DurationText;
 import io.polylock.redlock.RedlockListener;
 import io.polylock.spi.LockClock;
 import java.lang.System.Logger.Level;

@@ -3,7 +3,7 @@ package io.polylock.redlock.internal.node;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.redlock.RedlockOptions.Tokens;
 import io.polylock.spi.LockRequest;
 import java.time.Duration;

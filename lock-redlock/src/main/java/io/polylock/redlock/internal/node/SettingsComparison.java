@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redlock.internal.node;
 
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.spi.Memory;
 import java.time.Duration;
 import java.util.List;

@@ -34,7 +34,7 @@ class SameBeansIT {
 
     /** The modules without the clients that they bring, so that each stack has its own versions of them. */
     private static final Pattern POLYLOCK = Pattern.compile(
-            ".*(lock-(api|jdbc|redis-simple|redisson|micrometer|shedlock|spring-boot-starter)|shedlock-core)\\b.*");
+            ".*(lock-(api|engine|jdbc|redis-simple|redisson|micrometer|shedlock|spring-boot-starter)|shedlock-core)\\b.*");
 
     @TempDir
     private Path directory;

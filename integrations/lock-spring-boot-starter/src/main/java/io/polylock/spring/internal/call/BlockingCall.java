@@ -6,7 +6,7 @@ import io.polylock.LeaseLostException;
 import io.polylock.Leases;
 import io.polylock.LockTimeoutException;
 import io.polylock.ThreadLocks;
-import io.polylock.internal.integration.ThreadHolds;
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.internal.support.ThreadContext;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.polylock.LeaseLostException;
 import io.polylock.LockManager;
 import io.polylock.LockMode;
 import io.polylock.LossCause;
-import io.polylock.internal.integration.ThreadHolds;
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.method.LockSettings;
 import io.polylock.spring.internal.method.LockedMethod;

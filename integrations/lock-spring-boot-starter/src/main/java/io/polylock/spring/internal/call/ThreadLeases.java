@@ -3,7 +3,7 @@ package io.polylock.spring.internal.call;
 
 import io.polylock.Lease;
 import io.polylock.LockManager;
-import io.polylock.internal.integration.ThreadHolds;
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.polylock.spring.Locked;
 import io.polylock.spring.internal.support.ThreadContext;
 import java.util.ArrayDeque;

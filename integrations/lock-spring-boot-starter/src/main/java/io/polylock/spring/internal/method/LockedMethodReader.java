@@ -2,7 +2,7 @@
 package io.polylock.spring.internal.method;
 
 import io.polylock.LockMode;
-import io.polylock.internal.support.DurationText;
+import io.polylock.internal.DurationText;
 import io.polylock.spi.LockName;
 import io.polylock.spring.IfLocked;
 import io.polylock.spring.Locked;

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.polylock.internal.concurrent;
-
-/** Work that an interrupt of its thread may end. */
-@FunctionalInterface
-public interface Interruptible<T> {
-
-    T run() throws InterruptedException;
-}

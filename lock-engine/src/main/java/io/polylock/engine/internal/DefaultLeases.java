@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal;
+
+import io.polylock.Lease;
+import io.polylock.LeaseLostException;
+import io.polylock.Leases;
+import io.polylock.engine.internal.call.SeveralLocks;
+import io.polylock.engine.internal.lease.LeaseHandle;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The result of {@code acquireAll}. Thread-safe. */
+public final class DefaultLeases implements Leases {
+
+    private final SeveralLocks severalLocks;
+    private final List<LeaseHandle> leases;
+    private final Map<String, Lease> byName;
+
+    DefaultLeases(SeveralLocks severalLocks, List<LeaseHandle> leases) {
+        this.severalLocks = severalLocks;
+        this.leases = List.copyOf(leases);
+        this.byName = leases.stream().collect(Collectors.toMap(Lease::lockName, lease -> lease));
+    }
+
+    @Override
+    public List<Lease> all() {
+        return Collections.unmodifiableList(leases);
+    }
+
+    @Override
+    public Lease lease(String lockName) {
+        return Optional.ofNullable(byName.get(lockName))
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "lock '" + lockName + "' is not one of the locks that were acquired together: " + this));
+    }
+
+    @Override
+    public void close() {
+        List<LeaseHandle> reversed = new ArrayList<>(leases);
+        Collections.reverse(reversed);
+        severalLocks.release(reversed);
+        List<LeaseLostException> losses = new ArrayList<>();
+        for (LeaseHandle lease : reversed) {
+            try {
+                lease.throwIfLost();
+            } catch (LeaseLostException e) {
+                losses.add(e);
+            }
+        }
+        if (!losses.isEmpty()) {
+            LeaseLostException first = losses.get(0);
+            losses.subList(1, losses.size()).forEach(first::addSuppressed);
+            throw first;
+        }
+    }
+
+    @Override
+    public String toString() {
+        return leases.toString();
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal.concurrent;
+
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Runs tasks that must not be lost on a thread pool: loss actions and completions of futures. If the JVM cannot start a
+ * thread, it tries again later. If the pool is closed, the task runs on the calling thread. Thread-safe.
+ */
+public final class ReliableExecutor implements Executor {
+
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+    private final Executor pool;
+    private final SharedTimer sharedTimer;
+
+    public ReliableExecutor(Executor pool, SharedTimer sharedTimer) {
+        this.pool = pool;
+        this.sharedTimer = sharedTimer;
+    }
+
+    /** Creates a pool as {@link LockClock.Workers#lane} does, also after the workers were closed. */
+    public static Executor of(LockClock.Workers workers, String name, int threads, SharedTimer sharedTimer) {
+        try {
+            return new ReliableExecutor(workers.lane(name, threads), sharedTimer);
+        } catch (RejectedExecutionException closed) {
+            return Runnable::run;
+        }
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        try {
+            pool.execute(task);
+        } catch (RejectedExecutionException poolClosed) {
+            task.run();
+        } catch (RuntimeException | Error noThread) {
+            sharedTimer.after(RETRY_DELAY, () -> execute(task));
+        }
+    }
+}

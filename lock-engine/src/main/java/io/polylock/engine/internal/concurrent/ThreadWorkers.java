@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal.concurrent;
+
+import io.polylock.engine.internal.support.FullHeap;
+import io.polylock.engine.internal.support.SafeLog;
+import io.polylock.internal.DaemonThreads;
+import io.polylock.spi.LockClock;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+
+/** The timer and the thread pools of the system clock. Thread-safe. */
+public final class ThreadWorkers implements LockClock.Workers {
+
+    private final TimerThread timer;
+    private final DaemonThreadPools daemonThreadPools;
+
+    public ThreadWorkers(String name) {
+        daemonThreadPools = new DaemonThreadPools(name);
+        ThreadFactory threads = DaemonThreads.numbered(name + "-timer");
+        timer = new TimerThread(LockClock.system(), task -> threads.newThread(SafeLog.withoutBlocking(task)));
+    }
+
+    @Override
+    public LockClock.Scheduled after(Duration delay, Runnable task) {
+        return timer.after(delay, task);
+    }
+
+    @Override
+    public Executor lane(String name, int threads) {
+        Executor plain = daemonThreadPools.open(name, threads);
+        Executor pool = task -> plain.execute(() -> {
+            FullHeap.awaitRoom();
+            task.run();
+        });
+        return name.startsWith("renewal") ? task -> pool.execute(SafeLog.withoutBlocking(task)) : pool;
+    }
+
+    @Override
+    public Executor unlimitedLane(String name) {
+        return daemonThreadPools.openUnlimited(name);
+    }
+
+    @Override
+    public void close() {
+        timer.close();
+        daemonThreadPools.close();
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal.integration;
+
+import io.polylock.Lease;
+import io.polylock.LockManager;
+import io.polylock.ThreadLocks;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/** The leases that a thread holds in one of the two reentrant ways. The other way shares them, so that no thread waits for itself. */
+public final class ThreadHolds {
+
+    public static final ThreadHolds OF_THREAD_LOCKS = new ThreadHolds();
+    public static final ThreadHolds OF_ANNOTATIONS = new ThreadHolds();
+
+    /**
+     * A lease that the thread holds.
+     *
+     * @param sharing keeps the lease until the step that it returns has run, on any thread
+     */
+    public record Offer(Lease lease, int permits, Supplier<Runnable> sharing) {}
+
+    /** Concurrent, because a JTA transaction may end on another thread. */
+    @SuppressWarnings("ThreadLocalUsage") // both instances are static
+    private final ThreadLocal<Map<List<Object>, Offer>> offers = new ThreadLocal<>();
+
+    /** The {@link ThreadLocks} of the engine, which name their manager even if they were requested from a proxy of it. */
+    public interface OfManager {
+        LockManager manager();
+    }
+
+    private ThreadHolds() {}
+
+    /** A manager and its proxy share their holds. */
+    private static LockManager behindProxy(LockManager manager) {
+        return ThreadLocks.of(manager) instanceof OfManager locks ? locks.manager() : manager;
+    }
+
+    /** Returns the step that withdraws the offer. */
+    public Runnable add(LockManager manager, Offer offer) {
+        Map<List<Object>, Offer> ofThread = Objects.requireNonNullElseGet(offers.get(), ConcurrentHashMap::new);
+        offers.set(ofThread);
+        List<Object> key = List.of(behindProxy(manager), offer.lease().lockName());
+        ofThread.put(key, offer);
+        return () -> {
+            ofThread.remove(key);
+            if (Map.of().equals(offers.get())) {
+                offers.remove();
+            }
+        };
+    }
+
+    public Optional<Offer> find(LockManager manager, String name) {
+        return Optional.ofNullable(offers.get()).map(ofThread -> ofThread.get(List.of(behindProxy(manager), name)));
+    }
+}

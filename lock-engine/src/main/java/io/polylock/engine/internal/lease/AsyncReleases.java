@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal.lease;
+
+import io.polylock.ReleaseOutcome;
+import io.polylock.engine.internal.context.EngineContext;
+import io.polylock.engine.internal.request.RequestSender;
+import io.polylock.engine.internal.support.BestEffort;
+import io.polylock.engine.internal.support.Futures;
+import io.polylock.spi.LockClock;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/** Releases leases without blocking the caller. Thread-safe. */
+final class AsyncReleases {
+
+    private AsyncReleases() {}
+
+    /**
+     * Ends a lease, and starts its release on a thread of the manager.
+     *
+     * @return completes on any thread; with an unknown outcome if the release has not started within the timeout of a request, or not
+     *     ended within three, and it then continues
+     */
+    static CompletableFuture<ReleaseOutcome> start(
+            ActiveLease lease, Function<RequestSender, CompletableFuture<ReleaseOutcome>> release) {
+        lease.end();
+        EngineContext context = lease.context();
+        CompletableFuture<ReleaseOutcome> outcome = new CompletableFuture<>();
+        AtomicBoolean started = new AtomicBoolean();
+        Runnable giveUp = () -> outcome.complete(ReleaseOutcome.UNKNOWN);
+        unlessDone(outcome, context.workers(), context.answerWithin(), () -> {
+            if (started.get()) {
+                unlessDone(outcome, context.workers(), context.answerWithin().multipliedBy(2), giveUp);
+            } else {
+                giveUp.run();
+            }
+        });
+        context.releaseLimiter().execute(lease.slot(), () -> {
+            started.set(true);
+            return Futures.started(() -> release.apply(context.asyncSender()))
+                    .exceptionally(failure -> ReleaseOutcome.UNKNOWN)
+                    .thenAccept(outcome::complete);
+        });
+        return outcome;
+    }
+
+    private static void unlessDone(
+            CompletableFuture<?> outcome, LockClock.Workers workers, Duration delay, Runnable action) {
+        BestEffort.isolate(Level.DEBUG, "a release continues without its timer", () -> {
+            LockClock.Scheduled timer = workers.after(delay, action);
+            CompletableFuture<?> unused = outcome.whenComplete((value, failure) -> timer.cancel());
+        });
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.polylock.engine.internal;
+
+import io.polylock.LockManager;
+import io.polylock.engine.internal.context.EngineContext;
+import io.polylock.engine.internal.lease.ActiveLease;
+import io.polylock.engine.internal.lease.LeaseHandle;
+import io.polylock.engine.internal.lease.RenewalScheduler;
+import io.polylock.engine.internal.queue.WaitQueues;
+import io.polylock.engine.internal.undo.UndoQueue;
+import io.polylock.spi.OwnerToken;
+import java.lang.reflect.Field;
+import java.util.Map;
+
+/** Reads private state of an engine that tests need to check. */
+public final class EngineInternals {
+
+    private static final Field CONTEXT = field(Engine.class, "context");
+    private static final Field UNDOS = field(UndoQueue.class, "entries");
+    private static final Field QUEUES = field(Engine.class, "waitQueues");
+    private static final Field RENEWALS = field(Engine.class, "renewals");
+    private static final Field ENGINE = field(DefaultLockManager.class, "engine");
+    private static final Field LEASE = field(LeaseHandle.class, "lease");
+
+    private EngineInternals() {}
+
+    /** Returns the number of undos that have not ended. */
+    public static int outstandingUndos(Engine engine) {
+        return ((Map<?, ?>) read(UNDOS, context(engine).undoQueue())).size();
+    }
+
+    public static int queues(LockManager manager) {
+        return ((WaitQueues) read(QUEUES, read(ENGINE, manager))).size();
+    }
+
+    /** Returns the number of tasks of the shared timer, without those of batches of renewals, which stay until they are due. */
+    public static int timerTasks(LockManager manager) {
+        Engine engine = (Engine) read(ENGINE, manager);
+        return context(engine).sharedTimer().size() - ((RenewalScheduler) read(RENEWALS, engine)).size();
+    }
+
+    public static OwnerToken ownerOf(LeaseHandle lease) {
+        return ((ActiveLease) read(LEASE, lease)).request().owner();
+    }
+
+    private static EngineContext context(Engine engine) {
+        return (EngineContext) read(CONTEXT, engine);
+    }
+
+    private static Object read(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Field field(Class<?> owner, String name) {
+        try {
+            Field field = owner.getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
+        } catch (NoSuchFieldException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}
