@@ -13,8 +13,8 @@
   </parent>
 
   <artifactId>lock-checks</artifactId>
-  <name>Polylock checks of the repository</name>
-  <description>Tests only: architecture, public API, documentation, several backends together, and the soak test.</description>
+  <name>Polylock system tests</name>
+  <description>Tests only: several backends together, failovers, soak runs and faulty backends; also the architecture and the documentation.</description>
 
   <properties>
     <locale.check>OFF</locale.check>
@@ -56,7 +56,7 @@
       <version>7.2.1</version>
       <scope>test</scope>
       <exclusions>
-        <!-- the record of public names needs only its interfaces -->
+        <!-- ArchitectureTest needs only its interfaces -->
         <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>

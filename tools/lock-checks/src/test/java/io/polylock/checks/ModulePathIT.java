@@ -47,7 +47,7 @@ class ModulePathIT {
 
     /** Tools and test libraries, which an application does not have. */
     private static final Pattern TOOLS = Pattern.compile(
-            ".*(lock-(checks|cli|command|servers|tck).*|test-classes|classes|embedded-.*|testcontainers.*|docker-java.*"
+            ".*(lock-(system-tests|cli|command|servers|tck).*|test-classes|classes|embedded-.*|testcontainers.*|docker-java.*"
                     + "|duct-tape.*|junit.*|assertj.*|archunit.*|annotations-[0-9.]+\\.jar|commons-(compress|codec|io|lang3).*)");
 
     /** The integrations and their libraries, which could load a module that a backend fails to require. */

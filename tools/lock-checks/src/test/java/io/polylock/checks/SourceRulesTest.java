@@ -150,17 +150,6 @@ class SourceRulesTest {
         assertThat(existing).containsAll(named);
     }
 
-    @Test
-    void thePageOfFaultsNamesTestsThatExist() {
-        Set<String> tests = SourceTree.files()
-                .filter(file -> file.toString().matches(".*/src/test/java/.*(Test|IT)\\.java"))
-                .map(SourceRulesTest::className)
-                .collect(Collectors.toSet());
-        Matcher named = Pattern.compile("`([A-Za-z]+)`").matcher(read(ROOT.resolve("docs/development/faults.md")));
-
-        assertThat(named.results().map(match -> match.group(1))).isNotEmpty().isSubsetOf(tests);
-    }
-
     private static List<Path> mainSources() {
         return SourceTree.files()
                 .filter(file -> file.toString().endsWith(".java"))

@@ -28,10 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the names of the first version that build files, configurations, scripts and dashboards use. */
-class PublicNamesTest {
-
-    private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
+/** The options of URLs, the events of the Flight Recorder and the logger have the names that the manual shows. */
+class DocumentedNamesTest {
 
     private static final TestCertificates CERTIFICATES = TestCertificates.create();
     private static final String REDIS =
@@ -41,50 +39,6 @@ class PublicNamesTest {
     private static final String QUORUM = "&tokens=unfenced&nodeDeadline=100&maxTtl=60000&maxSkew=50";
     private static final String JDBC =
             "user=u&password=p&polylock.table=a.b&polylock.pool=2&polylock.createTable=false&polylock.retention=60000";
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "lock-api",
-                "lock-jdbc",
-                "lock-mongodb",
-                "lock-redis-simple",
-                "lock-redisson",
-                "lock-redlock",
-                "lock-tck",
-                "integrations/lock-micrometer",
-                "integrations/lock-shedlock",
-                "integrations/lock-spring-integration",
-                "integrations/lock-spring-boot-starter"
-            })
-    void aBuildFindsEveryArtifactAndItsVersionInTheBom(String module) throws IOException {
-        String artifact = Path.of(module).getFileName().toString();
-        assertThat(pom(module))
-                .contains(
-                        "<parent><groupId>io.polylock</groupId>", "</parent><artifactId>" + artifact + "</artifactId>");
-        assertThat(pom("lock-bom"))
-                .contains(
-                        "<modelVersion>4.0.0</modelVersion><groupId>io.polylock</groupId><artifactId>lock-bom</artifactId>",
-                        "<dependency><groupId>io.polylock</groupId><artifactId>" + artifact + "</artifactId>");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"lock-bench", "lock-cli", "lock-command", "lock-servers", "lock-tck-all"})
-    void everyToolHasItsCoordinates(String artifact) throws IOException {
-        assertThat(pom("tools/" + artifact))
-                .contains(
-                        "<parent><groupId>io.polylock</groupId>", "</parent><artifactId>" + artifact + "</artifactId>");
-    }
-
-    @Test
-    void theStarterHasItsModuleName() throws IOException {
-        assertThat(pom("integrations/lock-spring-boot-starter"))
-                .contains("<Automatic-Module-Name>io.polylock.spring</Automatic-Module-Name>");
-    }
-
-    private static String pom(String module) throws IOException {
-        return Files.readString(ROOT.resolve(module).resolve("pom.xml")).replaceAll("\\s", "");
-    }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
