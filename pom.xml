@@ -49,7 +49,7 @@
     <module>tools/lock-tck-all</module>
     <module>tools/lock-command</module>
     <module>tools/lock-cli</module>
-    <module>tools/lock-checks</module>
+    <module>tools/lock-system-tests</module>
     <module>tools/lock-bench</module>
     <module>examples/recipes</module>
   </modules>
@@ -781,7 +781,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- only the tests of lock-redisson and lock-checks, which have the rest of this profile -->
+      <!-- only the tests of lock-redisson and lock-system-tests, which have the rest of this profile -->
       <id>older-libraries</id>
       <properties>
         <skipTests>true</skipTests>

@@ -34,7 +34,7 @@ import org.springframework.web.server.WebExceptionHandler;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 import reactor.core.publisher.Mono;
 
-/** What an application keeps when it adds the starter. SameBeansIT in lock-checks compares whole applications. */
+/** What an application keeps when it adds the starter. SameBeansIT in lock-system-tests compares whole applications. */
 class UnchangedApplicationTest {
 
     private static final AutoConfigurations STARTER =

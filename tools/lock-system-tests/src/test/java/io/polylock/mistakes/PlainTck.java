@@ -22,7 +22,7 @@ class PlainTck extends UrlTck {
 
     /** Registers the factory for the worker processes alone, because other tests of this module list all backends. */
     private static final Path SERVICES =
-            Path.of(System.getProperty("polylock.root"), "tools/lock-checks/src/test/resources/mistakes");
+            Path.of(System.getProperty("polylock.root"), "tools/lock-system-tests/src/test/resources/mistakes");
 
     private String url = "";
 

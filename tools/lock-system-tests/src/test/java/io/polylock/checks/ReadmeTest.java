@@ -162,7 +162,7 @@ class ReadmeTest {
     }
 
     private static List<String> compiled(String snippet) throws IOException {
-        List<String> source = lines("tools/lock-checks/src/test/java/io/polylock/checks/ReadmeTest.java");
+        List<String> source = lines("tools/lock-system-tests/src/test/java/io/polylock/checks/ReadmeTest.java");
         List<String> fromStart = source.subList(trimmed(source).indexOf("// snippet: " + snippet) + 1, source.size());
         return fromStart.subList(0, trimmed(fromStart).indexOf("// end")).stream()
                 .map(line -> line.isBlank() ? "" : line.substring(8))

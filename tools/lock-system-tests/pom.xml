@@ -12,7 +12,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>lock-checks</artifactId>
+  <artifactId>lock-system-tests</artifactId>
   <name>Polylock system tests</name>
   <description>Tests only: several backends together, failovers, soak runs and faulty backends; also the architecture and the documentation.</description>
 
