@@ -18,13 +18,6 @@ require_galera() {
     require_program rsync rsync
 }
 
-# Takes a version, and sets a variable such as JAVA_17_HOME unless the user has set it.
-require_jdk() {
-    local variable=JAVA_$1_HOME installed=(/usr/lib/jvm/*-"$1"*)
-    export "$variable=${!variable:-${installed[0]}}"
-    [ -x "${!variable}/bin/javac" ] || fail "needs a JDK $1; install one, and set $variable to its directory"
-}
-
 # Takes a variable, a directory and packages of conda-forge.
 # Unless the variable names an installation of the user, installs them into the directory once, and sets the variable.
 require_server() {
@@ -62,14 +55,13 @@ install_without_services() (
     DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends "$@" >/dev/null
 )
 
-# Replaces the servers by their lowest supported versions. Neither Debian nor conda-forge has MariaDB 10.6.
+# Replaces the servers by their lowest supported versions. MySQL has that already. Neither Debian nor conda-forge has MariaDB 10.6.
 require_lowest_stores() {
-    unset POLYLOCK_{MONGODB,MYSQL,POSTGRES,REDIS}_HOME
-    require_server POLYLOCK_MONGODB_HOME "$cache/mongodb-5.0" mongodb=5.0
-    require_server POLYLOCK_MYSQL_HOME "$cache/mysql-8.0" mysql-server=8.0
+    unset POLYLOCK_{MONGODB,POSTGRES,REDIS}_HOME
+    require_server POLYLOCK_MONGODB_HOME "$cache/mongodb-7.0" mongodb=7.0
     local readable=$cache
     [ "$(id -u)" != 0 ] || readable=/var/cache/polylock # PostgreSQL then runs as nobody, who cannot read the home of root
-    require_server POLYLOCK_POSTGRES_HOME "$readable/postgresql-12" postgresql=12 tzdata
+    require_server POLYLOCK_POSTGRES_HOME "$readable/postgresql-15" postgresql=15 tzdata
     require_server POLYLOCK_REDIS_HOME "$cache/redis-6.2" redis-server=6.2
     export POLYLOCK_REDIS_BINARY=$POLYLOCK_REDIS_HOME/bin/redis-server
 }

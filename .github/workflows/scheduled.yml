@@ -14,11 +14,9 @@ jobs:
       fail-fast: false
       matrix:
         suite: [gate, failover, versions, search, tools, long, containers]
-        java: [17, 25]
     uses: ./.github/workflows/suite.yml
     with:
       suite: ${{ matrix.suite }}
-      java: ${{ matrix.java }}
 
   # The test kit on the oldest supported stores, on Valkey, and in containers.
   stores:
@@ -34,7 +32,7 @@ jobs:
           - package: valkey-server
             setting: POLYLOCK_REDIS_BINARY=$RUNNER_TEMP/store/bin/valkey-server
             tests: RedisLockBackendTckIT,RedissonLockBackendTckIT
-          - package: postgresql=12
+          - package: postgresql=15
             setting: POLYLOCK_POSTGRES_HOME=$RUNNER_TEMP/store
             tests: JdbcLockBackendTckIT
           - setting: POLYLOCK_SERVERS=docker

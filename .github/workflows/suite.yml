@@ -4,7 +4,6 @@ on:
   workflow_call:
     inputs:
       suite: {type: string, required: true}
-      java: {type: number, default: 25}
 
 permissions:
   contents: read
@@ -20,11 +19,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          # the last version is the default
-          java-version: |
-            17
-            25
-            ${{ inputs.java }}
+          java-version: 25
           cache: maven
       - uses: stCarolas/setup-maven@v5
         with:
@@ -33,9 +28,9 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends redis-server pgbouncer mariadb-server galera-4 rsync
       - if: inputs.suite == 'long'
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: JAVA_17_HOME="$JAVA_HOME_17_X64" JAVA_25_HOME="$JAVA_HOME_25_X64" .ci/run ${{ inputs.suite }}
+      - run: .ci/run ${{ inputs.suite }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: reports-${{ inputs.suite }}-${{ inputs.java }}
+          name: reports-${{ inputs.suite }}
           path: "**/target/*-reports"

@@ -19,7 +19,7 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <!-- the tests start several processes, so they run only if -Dgroups selects their tags -->
     <groups>none()</groups>
     <!-- jar on the platform on which the server runs; the type pom downloads no server -->

@@ -104,15 +104,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <profiles>
-    <profile>
-      <!-- runs the tests that both Redis backends share on the older line of Redisson -->
-      <id>older-libraries</id>
-      <properties>
-        <skipITs>false</skipITs>
-        <failIfNoTests>true</failIfNoTests>
-      </properties>
-    </profile>
-  </profiles>
 </project>

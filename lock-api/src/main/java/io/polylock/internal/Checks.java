@@ -17,7 +17,7 @@ public final class Checks {
     public static final int LONGEST_NAME = 255;
     public static final int MOST_PERMITS = 100;
 
-    /** Leaves room for the end of a {@link Slot}'s name. */
+    /** Leaves room for the end of a {@code Slot}'s name. */
     private static final int LONGEST_NAME_WITH_PERMITS = 240;
 
     private Checks() {}

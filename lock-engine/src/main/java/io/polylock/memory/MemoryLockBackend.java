@@ -96,7 +96,7 @@ public final class MemoryLockBackend implements LockBackend {
     }
 
     private void holdBackReaders(LockRequest request) {
-        boolean unused = send(() -> store.records().holdBackReaders(request));
+        boolean _ = send(() -> store.records().holdBackReaders(request));
     }
 
     @Override
@@ -126,7 +126,7 @@ public final class MemoryLockBackend implements LockBackend {
             case REFUSES -> throw new LockBackendException(Outcome.NOT_APPLIED, "no connection to the memory store");
             case LOSES_REQUESTS -> throw noAnswer();
             case LOSES_REPLIES -> {
-                T unused = operation.get();
+                var _ = operation.get();
                 throw noAnswer();
             }
         };

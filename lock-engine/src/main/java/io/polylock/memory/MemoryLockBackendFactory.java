@@ -37,7 +37,7 @@ public final class MemoryLockBackendFactory implements LockBackendFactory {
             throw new IllegalArgumentException("a memory URL must be memory:name");
         }
         synchronized (STORES) {
-            SharedStore shared = STORES.computeIfAbsent(name, absent -> new SharedStore());
+            SharedStore shared = STORES.computeIfAbsent(name, _ -> new SharedStore());
             if (url.options().containsKey(Retention.OPTION)) {
                 shared.store.setRetention(retention.duration());
             }

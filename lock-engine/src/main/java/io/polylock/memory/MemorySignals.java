@@ -36,7 +36,7 @@ final class MemorySignals {
 
     synchronized Subscription subscribe(String name, Object client, SignalListener listener) {
         Subscriber subscriber = new Subscriber(client, listener);
-        subscribers.computeIfAbsent(name, absent -> new ArrayDeque<>()).addLast(subscriber);
+        subscribers.computeIfAbsent(name, _ -> new ArrayDeque<>()).addLast(subscriber);
         return () -> unsubscribe(name, subscriber);
     }
 

@@ -69,11 +69,11 @@ final class Client {
                     task.run();
                 }
             });
-            var unused = unless.whenComplete((value, failure) -> timer.cancel());
+            var _ = unless.whenComplete((value, failure) -> timer.cancel());
         };
         if (dice.oneIn(2)) {
             Duration wayOfGrant = world.setup.latency().plusMillis(1);
-            var unused = world.ledger.nextGrantTo(name).thenRun(() -> startWithin.accept(wayOfGrant));
+            var _ = world.ledger.nextGrantTo(name).thenRun(() -> startWithin.accept(wayOfGrant));
         } else {
             startWithin.accept(dice.millis(4, 10, 100, 3_000));
         }
@@ -81,7 +81,7 @@ final class Client {
 
     void blockUntilTheEnd() {
         LockClock.Pause pause = world.clock.newPause();
-        var unused = CompletableFuture.anyOf(closing, world.callsEnded).thenRun(pause::wake);
+        var _ = CompletableFuture.anyOf(closing, world.callsEnded).thenRun(pause::wake);
         BestEffort.quietly(() -> pause.await(Duration.ofDays(1)));
     }
 

@@ -57,7 +57,7 @@ final class Holding {
                     throw new AssertionError(call + " got no notice of its loss");
                 }
             });
-            var unused = CompletableFuture.anyOf(notice, call.client.closing).thenRun(check::cancel);
+            var _ = CompletableFuture.anyOf(notice, call.client.closing).thenRun(check::cancel);
         }
     }
 

@@ -44,7 +44,7 @@ final class Ledger {
 
     /** A name for an owner token that is the same in each run of a seed. */
     String idOf(OwnerToken owner) {
-        return ids.computeIfAbsent(owner, absent -> "#" + (ids.size() + 1));
+        return ids.computeIfAbsent(owner, _ -> "#" + (ids.size() + 1));
     }
 
     List<Grant> grants() {
@@ -57,7 +57,7 @@ final class Ledger {
 
     /** Completes between two steps, when the store grants the next lock to a manager. */
     CompletableFuture<Boolean> nextGrantTo(String manager) {
-        return nextGrants.computeIfAbsent(manager, absent -> new CompletableFuture<>());
+        return nextGrants.computeIfAbsent(manager, _ -> new CompletableFuture<>());
     }
 
     Acquisition answered(String manager, LockRequest request, Acquisition answer) {

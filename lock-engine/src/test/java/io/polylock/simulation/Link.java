@@ -154,7 +154,7 @@ final class Link {
                 case LOST_ANSWER -> arrive(this::execute);
                 case LATE_REQUEST -> {
                     Duration delay = dice.upTo(world.setup.answerWithin().minus(Dice.TICK));
-                    var unused = answer.whenComplete((none, failure) -> world.schedule.after(delay, this::execute));
+                    var _ = answer.whenComplete((none, failure) -> world.schedule.after(delay, this::execute));
                 }
                 case SLOW_ANSWER -> arrive(() -> reply(execute(), dice.upTo(request.limit)));
                 case REPEATED_REQUEST -> arrive(this::executeAndRepeat);
@@ -192,7 +192,7 @@ final class Link {
 
         void failIfInterrupted() {
             LockClock.Pause pause = world.clock.newPause();
-            var unused = answer.whenComplete((value, failure) -> pause.wake());
+            var _ = answer.whenComplete((value, failure) -> pause.wake());
             try {
                 pause.await(request.limit);
             } catch (InterruptedException e) {

@@ -53,7 +53,7 @@ final class ManagerClock extends DelegatingClock {
         if (!isChecked
                 && Objects.equals(
                         readingsLeft.computeIfPresent(Thread.currentThread(), (thread, left) -> left - 1), 0)) {
-            var unused = cause(Fault.FULL_HEAP);
+            var _ = cause(Fault.FULL_HEAP);
             world.note("", "the allocation fails in " + engineFrames());
             throw new OutOfMemoryError("Java heap space");
         }

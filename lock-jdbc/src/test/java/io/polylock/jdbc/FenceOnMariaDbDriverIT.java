@@ -134,7 +134,7 @@ class FenceOnMariaDbDriverIT {
                         DriverManager.getConnection(url(TWO_HOSTS, proxy.port()) + "&connectTimeout=600000")) {
             Lease lease = db.lease("a");
             Claim.Watch watch = claim(connection, lease);
-            var unused = startLongStatement(connection);
+            var _ = startLongStatement(connection);
             proxy.holdNextRequest();
             try {
                 awaitAbort(lease);

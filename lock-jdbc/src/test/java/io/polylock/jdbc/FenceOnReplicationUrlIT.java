@@ -56,7 +56,7 @@ class FenceOnReplicationUrlIT {
         Future<Boolean> pool = db.inBackground(() -> {
             outer.lock(); // The pool's call has got this far.
             try {
-                var unused = db.inBackground(() -> {
+                var _ = db.inBackground(() -> {
                     statement.close();
                     return true;
                 });
@@ -249,7 +249,7 @@ class FenceOnReplicationUrlIT {
             Connection connection = connect("(type=source,host=$A),(type=replica,host=$B)");
             Connection ofBackend = new BorrowedConnection(connection).connection();
             CountDownLatch running = new CountDownLatch(3);
-            var unused = db.inBackground(() -> {
+            var _ = db.inBackground(() -> {
                 while (!connection.isClosed()) {
                     PlainSql.execute(ofBackend, "DO 1");
                     running.countDown();

@@ -153,7 +153,7 @@ public final class HostListScenarios {
         };
         try (LockBackend backend = JdbcLockBackend.of(alternating)) {
             for (int i = 0; i < 4; i++) {
-                var unused = catchThrowable(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
+                var _ = catchThrowable(() -> backend.tryAcquire(Outages.unused(Outages.PATIENCE)));
             }
 
             assertTwoWriters(backend);
@@ -287,7 +287,7 @@ public final class HostListScenarios {
 
             LockRequest request = Outages.unused(LIMIT);
             for (int i = 0; i < 2; i++) {
-                var unused = catchThrowable(() -> client.backend().tryAcquire(request));
+                var _ = catchThrowable(() -> client.backend().tryAcquire(request));
             }
             assertThat(isHeldOn(first, request))
                     .as("granted on the former primary")
@@ -326,7 +326,7 @@ public final class HostListScenarios {
                     () -> log.messages().stream()
                             .anyMatch(message -> message.contains(Firewall.address(second.url()) + " is writable")));
             for (int i = 0; i < 3; i++) {
-                var unused = granted(client.backend(), Outages.unused(Outages.PATIENCE));
+                var _ = granted(client.backend(), Outages.unused(Outages.PATIENCE));
                 firewall.dropSilently();
                 var unusedFailure =
                         catchThrowable(() -> client.backend().tryAcquire(Outages.unused(Duration.ofSeconds(2))));
@@ -340,7 +340,7 @@ public final class HostListScenarios {
     /** Connector/J would return to the first host after 50 statements, and each driver with its next connection. */
     private void assertStaysAwayFromTheFirst(Pool.Client client) {
         for (int i = 0; i < 60; i++) {
-            var unused = granted(client.backend(), Outages.unused(Outages.PATIENCE));
+            var _ = granted(client.backend(), Outages.unused(Outages.PATIENCE));
         }
         assertGrantsOn(second, client);
         second.kill();
@@ -349,7 +349,7 @@ public final class HostListScenarios {
 
     private static void assertGrantsNothing(Pool.Client client) {
         for (int i = 0; i < 2; i++) {
-            var unused = failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT)));
+            var _ = failure(() -> client.backend().tryAcquire(Outages.unused(LIMIT)));
         }
     }
 
@@ -361,7 +361,7 @@ public final class HostListScenarios {
 
     private static boolean isGrantedOn(Server server, Pool.Client client) {
         LockRequest request = Outages.unused(Outages.PATIENCE);
-        var unused = granted(client.backend(), request);
+        var _ = granted(client.backend(), request);
         return isHeldOn(server, request);
     }
 

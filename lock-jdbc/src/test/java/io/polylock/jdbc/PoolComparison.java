@@ -228,7 +228,7 @@ public final class PoolComparison implements AutoCloseable {
 
     private static Connection borrow(PoolLibrary.Opened pool) throws SQLException {
         Connection connection = pool.source().getConnection();
-        var unused = connection.getAutoCommit(); // Spring's proxy borrows at the first use
+        var _ = connection.getAutoCommit(); // Spring's proxy borrows at the first use
         return connection;
     }
 

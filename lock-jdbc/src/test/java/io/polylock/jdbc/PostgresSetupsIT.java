@@ -134,7 +134,7 @@ class PostgresSetupsIT {
             try (LogCapture log = LogCapture.of("io.polylock", Level.WARNING);
                     LockBackend backend = JdbcLockBackend.of(pool)) {
                 for (int i = 0; i < earlierLocks; i++) {
-                    var unused = granted(backend, Outages.unused(Outages.PATIENCE));
+                    var _ = granted(backend, Outages.unused(Outages.PATIENCE));
                 }
                 PlainSql.execute(admin, "ALTER ROLE polylock CONNECTION LIMIT 1");
                 Eventually.until(
@@ -164,7 +164,7 @@ class PostgresSetupsIT {
             pool.setMaximumPoolSize(1);
             pool.setValidationTimeout(Outages.PATIENCE.toMillis());
             pool.setConnectionInitSql("SET lock_timeout = 0; SELECT pg_advisory_xact_lock_shared(7)");
-            var unused = granted(backend, Outages.unused(Outages.PATIENCE));
+            var _ = granted(backend, Outages.unused(Outages.PATIENCE));
             PlainSql.execute(
                     admin,
                     "ALTER TABLE polylock ADD CHECK (current_user = 'polylock') NOT VALID; SELECT pg_advisory_lock(7)");

@@ -11,7 +11,7 @@ final class DriverVersion {
 
     static void require() {
         try {
-            var unused = MongoDatabase.class.getMethod("withTimeout", long.class, TimeUnit.class);
+            var _ = MongoDatabase.class.getMethod("withTimeout", long.class, TimeUnit.class);
         } catch (NoSuchMethodException missing) {
             throw new IllegalStateException(
                     "lock-mongodb needs MongoDB's driver 5.2 or later, as in Spring Boot 3.4; upgrade it, or keep the locks in another store",

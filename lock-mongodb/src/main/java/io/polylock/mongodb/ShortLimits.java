@@ -43,7 +43,7 @@ final class ShortLimits {
         }
         return threads.await(reply, limit).orElseThrow(() -> {
             withoutCaller.incrementAndGet();
-            var unused = reply.whenComplete((late, failure) -> withoutCaller.decrementAndGet());
+            var _ = reply.whenComplete((late, failure) -> withoutCaller.decrementAndGet());
             return new MongoTimeoutException("no answer within " + limit.toMillis() + " ms" + reason.get());
         });
     }

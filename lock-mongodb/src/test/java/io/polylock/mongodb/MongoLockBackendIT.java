@@ -172,7 +172,7 @@ class MongoLockBackendIT {
     private static <T> Thread inThread(
             Function<LockRequest, T> call, LockRequest request, CompletableFuture<T> answer) {
         Thread thread = new Thread(() -> {
-            var unused = answer.completeAsync(() -> call.apply(request), Runnable::run);
+            var _ = answer.completeAsync(() -> call.apply(request), Runnable::run);
         });
         thread.start();
         return thread;

@@ -116,7 +116,7 @@ class AsyncRequestsTopologyIT {
             assertThat(patient.toCompletableFuture()).isNotDone();
             seed.redirectTo(cluster.masters().get(0));
             seed.faults().cut();
-            Object unused = answer(patient.handle((reply, failure) -> true));
+            Object _ = answer(patient.handle((reply, failure) -> true));
             token(answer(async.tryAcquire(patient("hasty"))));
         }
     }

@@ -79,7 +79,7 @@ class ClientOutcomesIT {
         try (ClientKind.Opened opened = kind.open(server, RedisOptions.DEFAULTS)) {
             server.kill();
             // the first request may find a connection that the client opened in advance
-            LockBackendException unused = failure(() -> opened.backend().tryAcquire(fresh(NAME)));
+            LockBackendException _ = failure(() -> opened.backend().tryAcquire(fresh(NAME)));
 
             LockBackendException e = failure(() -> opened.backend().tryAcquire(fresh(NAME)));
 
@@ -166,7 +166,7 @@ class ClientOutcomesIT {
                                     () -> requireNonNull(current.get()).getResource())
                             .build();
                     LockBackend backend = RedisLockBackend.of(client);
-                    Connection unused = former.getResource()) {
+                    var _ = former.getResource()) {
                 CompletableFuture<Acquisition> waiting = CompletableFuture.supplyAsync(
                         () -> backend.tryAcquire(fresh(NAME).withAnswerWithin(LIMIT)));
                 until(LIMIT, () -> former.getNumWaiters() == 1);
@@ -252,7 +252,7 @@ class ClientOutcomesIT {
         return new Connection(new HostAndPort(server.host(), server.port())) {
             @Override
             public <T> T executeCommand(CommandObject<T> command) {
-                T unused = super.executeCommand(command);
+                var _ = super.executeCommand(command);
                 throw new JedisConnectionException("the reply was lost");
             }
         };

@@ -106,7 +106,7 @@ class RedisClusterFailoverIT {
         until(
                 LIMIT,
                 () -> ReplyValues.text(ask(replica, Command.CLIENT, "LIST")).contains("cmd=cluster"));
-        Object unused = ask(master, Command.CLUSTER, "FORGET", ReplyValues.text(ask(replica, Command.CLUSTER, "MYID")));
+        var _ = ask(master, Command.CLUSTER, "FORGET", ReplyValues.text(ask(replica, Command.CLUSTER, "MYID")));
     }
 
     private void assertThatAPromotionIsFollowed() {

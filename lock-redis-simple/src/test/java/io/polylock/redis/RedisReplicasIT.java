@@ -303,7 +303,7 @@ class RedisReplicasIT {
     @Test
     void needsThePermissionForWait() {
         RedisServer master = sentinels.master();
-        Object unused = ask(master, Command.ACL, "SETUSER", "locks", "on", ">x", "~*", "&*", "+@all", "-wait");
+        var _ = ask(master, Command.ACL, "SETUSER", "locks", "on", ">x", "~*", "&*", "+@all", "-wait");
         String url = sentinels.url().replace("//", "//locks:x@") + "?replicas=1";
         try (LockBackend backend = new RedisLockBackendFactory().open(BackendUrl.parse(url))) {
             LockBackendException e = failure(() -> backend.tryAcquire(fresh(NAME)));

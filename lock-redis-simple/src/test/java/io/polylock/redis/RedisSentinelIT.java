@@ -252,7 +252,7 @@ class RedisSentinelIT {
         LockRequest held = fresh(NAME);
         token(backend.tryAcquire(held));
         sentinels.sentinels().forEach(RedisServer::pause);
-        Object unused = ask(sentinels.master(), Command.CLIENT, "KILL", "TYPE", "normal", "SKIPME", "yes");
+        var _ = ask(sentinels.master(), Command.CLIENT, "KILL", "TYPE", "normal", "SKIPME", "yes");
 
         LockBackendException lost = failure(() -> backend.renew(held));
         assertThat(lost.outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -269,7 +269,7 @@ class RedisSentinelIT {
         token(backend.tryAcquire(held));
         sentinels.sentinels().forEach(RedisServer::kill);
         sentinels.master().kill();
-        LockBackendException unused = failure(() -> backend.release(held));
+        LockBackendException _ = failure(() -> backend.release(held));
         sentinels.master().restartEmpty();
 
         assertThat(answered(() -> backend.release(held))).isEqualTo(Ownership.ABSENT);

@@ -141,7 +141,7 @@ class RedisSentinelWatchIT {
     private static void announce(RedisServer sentinel, RedisServer master, int epoch) {
         String leader = master.host() + "," + master.port() + "," + "a".repeat(40) + "," + epoch;
         String configuration = "locks," + master.host() + "," + master.port() + "," + epoch;
-        Object unused = ask(sentinel, Command.PUBLISH, "__sentinel__:hello", leader + "," + configuration);
+        var _ = ask(sentinel, Command.PUBLISH, "__sentinel__:hello", leader + "," + configuration);
     }
 
     private LockBackend open() {

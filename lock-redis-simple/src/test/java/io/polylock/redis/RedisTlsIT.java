@@ -123,7 +123,7 @@ class RedisTlsIT {
                 token(answered(() -> backend.tryAcquire(held)));
                 silent.pause();
 
-                LockBackendException unused =
+                LockBackendException _ =
                         TestRequests.failure(() -> backend.renew(held.withAnswerWithin(Duration.ofMillis(500))));
 
                 silent.kill();
@@ -280,7 +280,7 @@ class RedisTlsIT {
     private static void loseConnections(LockBackend backend, RedisClient redis) {
         redis.executeCommand(
                 new CommandArguments(Command.CLIENT).add("KILL").add("TYPE").add("NORMAL"));
-        LockBackendException unused =
+        LockBackendException _ =
                 catchThrowableOfType(LockBackendException.class, () -> backend.tryAcquire(fresh("lost")));
     }
 

@@ -74,7 +74,7 @@ class SeveralLocksIT {
     private static ChildJvm start(List<String> output, String... arguments) {
         ChildJvm jvm = ChildJvm.start(
                 ChildJvm.SMALL, Worker.class, List.of(arguments), process -> process.redirectErrorStream(true));
-        Thread unused = jvm.read(output::add, () -> {});
+        Thread _ = jvm.read(output::add, () -> {});
         return jvm;
     }
 }

@@ -55,11 +55,11 @@ class SharedConnectionsIT {
     enum ReturnedState {
         IN_A_TRANSACTION(Outcome.UNKNOWN, connection -> {
             connection.sendCommand(Command.MULTI);
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
         }),
         SUBSCRIBED(Outcome.NOT_APPLIED, connection -> {
             connection.sendCommand(Command.SUBSCRIBE, "news");
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
         }),
         WITH_AN_ANSWER_UNREAD(Outcome.UNKNOWN, connection -> connection.sendCommand(Command.PING)),
         WITH_A_NUMBER_UNREAD(Outcome.UNKNOWN, connection -> connection.sendCommand(Command.ECHO, "1700000000000000")),
@@ -69,11 +69,11 @@ class SharedConnectionsIT {
         }),
         WITHOUT_THE_NEXT_ANSWER(Outcome.UNKNOWN, connection -> {
             connection.sendCommand(Command.CLIENT, "REPLY", "SKIP");
-            Object unused = connection.getMany(0);
+            var _ = connection.getMany(0);
         }),
         WITHOUT_ANSWERS(Outcome.UNKNOWN, connection -> {
             connection.sendCommand(Command.CLIENT, "REPLY", "OFF");
-            Object unused = connection.getMany(0);
+            var _ = connection.getMany(0);
         });
 
         private final Outcome outcome;
@@ -236,7 +236,7 @@ class SharedConnectionsIT {
     private void select(String database) {
         use(connection -> {
             connection.sendCommand(Command.SELECT, database);
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
         });
     }
 

@@ -47,7 +47,7 @@ class VirtualThreadsIT {
         try (RedisServer server = RedisServer.start();
                 LockManager manager = TestManagers.open(server.url() + "?pool=4");
                 RedisClient redis = JedisClients.pooled(server)) {
-            Future<?> unused = watch.scheduleAtFixedRate(
+            Future<?> _ = watch.scheduleAtFixedRate(
                     () -> most.accumulateAndGet(polylockThreads(), Math::max), 0, 20, TimeUnit.MILLISECONDS);
             ThreadFactory factory = virtual ? virtualThreads() : Thread::new;
             List<Thread> threads = new ArrayList<>();

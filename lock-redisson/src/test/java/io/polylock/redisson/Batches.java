@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import redis.clients.jedis.Jedis;
@@ -50,7 +49,7 @@ record Batches(LockBackend backend) {
         try (Jedis operator = JedisClients.single(master)) {
             operator.clientPause(LIMIT.toMillis(), ClientPauseMode.WRITE);
             try {
-                Future<?> unused = acquire(occupier);
+                var _ = acquire(occupier);
                 until(LIMIT, () -> operator.info("clients").contains("\nblocked_clients:1"));
                 return action.get();
             } finally {

@@ -5,7 +5,6 @@ import io.polylock.servers.testing.TestRequests;
 import java.net.URI;
 import java.util.Collections;
 import java.util.UUID;
-import java.util.concurrent.Future;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.codec.StringCodec;
 import redis.clients.jedis.Jedis;
@@ -24,8 +23,7 @@ final class BlockedConnections {
 
     void block(RedissonClient client) {
         for (int i = 0; i < count; i++) {
-            Future<?> unused =
-                    client.getBlockingQueue(queue, StringCodec.INSTANCE).takeAsync();
+            var _ = client.getBlockingQueue(queue, StringCodec.INSTANCE).takeAsync();
         }
     }
 

@@ -61,26 +61,24 @@ final class PlainRedissonProcess implements AutoCloseable {
         RedissonLockKind kind = RedissonLockKind.valueOf(words[1]);
         RLock lock = kind.of(client, words[2]);
         long number = Long.parseLong(words[3]);
-        switch (words[0]) {
-            case "acquire" -> {
-                return kind.tryAcquire(lock, number);
-            }
+        return switch (words[0]) {
+            case "acquire" -> kind.tryAcquire(lock, number);
             case "unlock" -> {
                 lock.unlock();
-                return true;
+                yield true;
             }
             case "count" -> {
                 for (int i = 0; i < number; i++) {
                     if (!kind.tryAcquire(lock, 60_000)) {
-                        return false;
+                        yield false;
                     }
                     increment(client);
                     lock.unlock();
                 }
-                return true;
+                yield true;
             }
             default -> throw new IllegalArgumentException(words[0]);
-        }
+        };
     }
 
     /** Reads and writes a counter. The two steps are safe only under a lock. */

@@ -78,7 +78,7 @@ class RedissonAssumptionsIT {
         Map<String, String> record =
                 client.<String, String>getMap("record", StringCodec.INSTANCE).readAllMap();
 
-        String owner = client.getId() + ":" + Thread.currentThread().getId();
+        String owner = client.getId() + ":" + Thread.currentThread().threadId();
         assertThat(record)
                 .as(
                         "an RLock no longer keeps a hash of its owner (client id and thread id) and a count at its own name:"

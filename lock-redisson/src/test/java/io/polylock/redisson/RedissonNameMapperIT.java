@@ -134,7 +134,7 @@ class RedissonNameMapperIT {
         Map<String, String> remembered = new ConcurrentHashMap<>();
         try (RedisServer server = RedisServer.start()) {
             Config config = RedissonFixture.config(server.url());
-            config.setNameMapper(new Prefix(() -> remembered.computeIfAbsent("prefix", absent -> setting.get())));
+            config.setNameMapper(new Prefix(() -> remembered.computeIfAbsent("prefix", _ -> setting.get())));
             RedissonClient client = Redisson.create(config);
             RedissonClient other = Redisson.create(RedissonFixture.config(server.url()));
             try (LockManager locks = TestManagers.of(RedissonLockBackend.of(client))) {
@@ -153,7 +153,7 @@ class RedissonNameMapperIT {
     @SuppressWarnings("deprecation") // Java 17 has no other id of a thread
     void theDefaultMapperLetsNotEvenTheFirstCallerWaitForAnotherThread() {
         LongSupplier waits = () -> ManagementFactory.getThreadMXBean()
-                .getThreadInfo(Thread.currentThread().getId())
+                .getThreadInfo(Thread.currentThread().threadId())
                 .getWaitedCount();
         try (RedisServer server = RedisServer.start()) {
             RedissonClient client = Redisson.create(RedissonFixture.config(server.url()));

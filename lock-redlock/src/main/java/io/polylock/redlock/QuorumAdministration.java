@@ -70,7 +70,7 @@ record QuorumAdministration(Quorum quorum) {
                     + " nodes have old data. The others have lost theirs, and count again when their data is "
                     + DurationText.exact(quorum.rules().quarantine()) + " old");
         }
-        List<Memory> unused = requestFromAll(answerWithin, QuorumMember::vouch);
+        List<Memory> _ = requestFromAll(answerWithin, QuorumMember::vouch);
     }
 
     private List<Memory> requestFromAll(Duration answerWithin, BiFunction<QuorumMember, Duration, Memory> request) {

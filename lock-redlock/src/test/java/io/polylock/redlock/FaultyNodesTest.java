@@ -133,7 +133,7 @@ class FaultyNodesTest {
 
     private void hang() {
         try {
-            boolean unused = end.await(2 * LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = end.await(2 * LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
@@ -305,7 +305,7 @@ class FaultyNodesTest {
         LockBackend node = InterceptedBackend.blocking(MemoryStore.on(clock), (operation, bound) -> bounds.add(bound));
         BlockingNodeAdapter requests = new BlockingNodeAdapter(node, new NodeThreads("node", queue::add, clock));
 
-        Object unused = requests.join(request("held").withAnswerWithin(Duration.ofMillis(100)), Optional.empty());
+        var _ = requests.join(request("held").withAnswerWithin(Duration.ofMillis(100)), Optional.empty());
         clock.advance(Duration.ofMillis(70));
         queue.forEach(Runnable::run);
 
@@ -345,7 +345,7 @@ class FaultyNodesTest {
         assertThatThrownBy(() -> backend.tryAcquire(request("first"))).isInstanceOf(LockBackendException.class);
         stores.get(4).setNetwork(Network.UP);
 
-        LockRequest unused = acquire(backend, "second");
+        var _ = acquire(backend, "second");
     }
 
     @Test
@@ -358,7 +358,7 @@ class FaultyNodesTest {
 
         assertThat(backend.release(held)).isEqualTo(Ownership.HELD);
 
-        LockRequest unused = acquire(backend, "released");
+        var _ = acquire(backend, "released");
     }
 
     @Test

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.polylock.memory.MemoryStore.Network;
 import io.polylock.spi.LockBackend;
-import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +36,7 @@ class OperatorEventsTest {
     @Test
     void aNodeThatRefusesIsReportedOnceAMinute() throws Exception {
         quorum.refuse(2);
-        RedlockBackend unused = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
+        var _ = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
 
         quorum.clock.advance(Duration.ofSeconds(59));
         assertThat(quorum.events).containsExactly("refuses [node 2, wrong password]");
@@ -49,7 +48,7 @@ class OperatorEventsTest {
     void aNodeWhoseClockIsBehindIsReported() throws Exception {
         quorum.store(2).moveClock(Duration.ofSeconds(-5));
 
-        RedlockBackend unused = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
+        var _ = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
         quorum.clock.advance(Duration.ZERO);
 
         assertThat(quorum.events).anyMatch(event -> event.startsWith("refuses [node 2, its clock is more than 1 s"));
@@ -84,12 +83,12 @@ class OperatorEventsTest {
         quorum.clock.advance(Duration.ofMinutes(1));
 
         assertThat(quorum.requests).hasSize(3 * 8);
-        LockRequest unused = quorum.acquire(client, "nightly");
+        var _ = quorum.acquire(client, "nightly");
     }
 
     @Test
     void anIdleQuorumReportsANodeThatFailsAndReturns() {
-        RedlockBackend unused = quorum.open();
+        var _ = quorum.open();
         quorum.store(1).setNetwork(Network.REFUSES);
         quorum.clock.advance(CHECK);
         quorum.store(1).setNetwork(Network.UP);
@@ -173,7 +172,7 @@ class OperatorEventsTest {
 
     @Test
     void aFullNodeIsReportedWithoutRequestsAndStaysDown() throws Exception {
-        RedlockBackend unused = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
+        var _ = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
         quorum.clock.advance(Duration.ofSeconds(1));
 
         quorum.fill(2);
@@ -184,7 +183,7 @@ class OperatorEventsTest {
 
     @Test
     void aClientThatOnlyLooksIsNoDifference() throws Exception {
-        RedlockBackend unused = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
+        var _ = busyClient(RedlockOptions.DEFAULTS, 0, 1, 2);
 
         assertThat(quorum.open().nodes(VirtualQuorum.LIMIT)).hasSize(5);
         quorum.clock.advance(Duration.ofMinutes(1));

@@ -124,7 +124,7 @@ final class QuorumFixture implements FaultInjector, AutoCloseable {
     private static void vouch(List<RedisServer> servers) {
         for (RedisServer server : servers) {
             try (LockBackend node = LockBackend.open(BackendUrl.parse(server.url()))) {
-                Object unused = node.feature(QuorumMember.class).orElseThrow().vouch(BOUND);
+                var _ = node.feature(QuorumMember.class).orElseThrow().vouch(BOUND);
             }
         }
     }

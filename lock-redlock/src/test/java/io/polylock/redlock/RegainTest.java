@@ -51,7 +51,7 @@ class RegainTest {
     void aNewLeaseTakesTheNodeOfACompetitorAndDoesNotLastLonger() throws Exception {
         LockRequest competitor = VirtualQuorum.request("job");
         assertThat(quorum.node(2).tryAcquire(competitor)).isInstanceOf(Acquisition.Granted.class);
-        LockRequest unused = quorum.acquire(client, "job");
+        var _ = quorum.acquire(client, "job");
         quorum.clock.advance(SECOND);
         assertThat(quorum.node(2).release(competitor)).isEqualTo(Ownership.HELD);
 
@@ -68,7 +68,7 @@ class RegainTest {
         LockRequest renewed = quorum.acquire(client, "renewed");
         quorum.clock.advance(VirtualQuorum.TTL.minus(SECOND));
         assertThat(renew(renewed)).isEqualTo(Ownership.HELD);
-        LockRequest unused = quorum.acquire(client, "new");
+        var _ = quorum.acquire(client, "new");
         quorum.clock.advance(SECOND.multipliedBy(5));
 
         quorum.store(2).setNetwork(Network.UP);

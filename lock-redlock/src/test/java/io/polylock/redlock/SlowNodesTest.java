@@ -49,7 +49,7 @@ class SlowNodesTest {
     private LockRequest leaseThatNeedsANodeWhichIsDown() throws Exception {
         LockRequest lease = quorum.acquire(client, "job");
         quorum.fill(0);
-        LockRequest unused = quorum.acquire(client, "other");
+        var _ = quorum.acquire(client, "other");
         quorum.repair(0);
         quorum.store(1).evict("job");
         return lease;
@@ -115,7 +115,7 @@ class SlowNodesTest {
     void aReleaseDoesNotOvertakeItsJoin() throws Exception {
         quorum.delay(2, SECOND, "join");
 
-        Duration unused = timeOfALock("job");
+        var _ = timeOfALock("job");
         quorum.clock.advance(SECOND);
 
         assertThat(quorum.nodesWith("job")).isEmpty();
@@ -125,7 +125,7 @@ class SlowNodesTest {
     void aCallWaitsForANodeThatIsLateOnlyOnce() throws Exception {
         quorum.delay(2, Duration.ofMillis(20), "release");
 
-        Duration unused = timeOfALock("job");
+        var _ = timeOfALock("job");
 
         assertThat(quorum.nodesWith("job")).isEmpty();
     }
@@ -148,7 +148,7 @@ class SlowNodesTest {
 
     @Test
     void splitVotesWaitForASilentNodeUntilTheNodeDeadline() throws Exception {
-        LockRequest unused = quorum.acquire(client, "starts the first check");
+        var _ = quorum.acquire(client, "starts the first check");
         quorum.clock.advance(SECOND);
         takeNode(0, "job");
         quorum.delay(2, VirtualQuorum.NEVER);
@@ -249,7 +249,7 @@ class SlowNodesTest {
     void aNodeThatHasRefusedGetsOnlyTheReleasesThatItNeeds() throws Exception {
         LockRequest before = quorum.acquire(client, "before");
         quorum.refuse(0);
-        Duration unused = timeOfALock("meanwhile");
+        var _ = timeOfALock("meanwhile");
         assertThat(client.release(before)).isEqualTo(Ownership.HELD);
         quorum.requests.clear();
         quorum.clock.advance(SECOND.multipliedBy(5));
@@ -264,7 +264,7 @@ class SlowNodesTest {
     @Test
     void aNodeThatWasDownIsAskedAtOnceWhenAnotherFails() throws Exception {
         quorum.store(0).setNetwork(Network.REFUSES);
-        Duration unused = timeOfALock("first");
+        var _ = timeOfALock("first");
         quorum.store(0).setNetwork(Network.UP);
         quorum.store(1).setNetwork(Network.REFUSES);
 
@@ -277,7 +277,7 @@ class SlowNodesTest {
         LockRequest expired = quorum.acquire(client, "expired");
         quorum.store(0).setNetwork(Network.REFUSES);
         assertThat(client.release(expired.withTtl(SECOND))).isEqualTo(Ownership.HELD);
-        Duration unused = timeOfALock("meanwhile");
+        var _ = timeOfALock("meanwhile");
         assertThat(client.release(before)).isEqualTo(Ownership.HELD);
         quorum.clock.advance(SECOND.multipliedBy(5));
         quorum.requests.clear();

@@ -455,7 +455,7 @@ final class FeatureMutants {
     }
 
     static AtomicLong counter(SimulatedStore store, LockRequest request) {
-        return (AtomicLong) store.shared.computeIfAbsent(request.name().value(), absent -> new AtomicLong());
+        return (AtomicLong) store.shared.computeIfAbsent(request.name().value(), _ -> new AtomicLong());
     }
 
     private static Acquisition withToken(Acquisition answer, AtomicLong counter) {

@@ -433,7 +433,7 @@ final class ReadWriteMutants {
 
         LosingSignals(LockBackend correct, SimulatedStore store) {
             this(correct, (AtomicInteger)
-                    store.shared.computeIfAbsent("signals", absent -> new AtomicInteger(Integer.MAX_VALUE)));
+                    store.shared.computeIfAbsent("signals", _ -> new AtomicInteger(Integer.MAX_VALUE)));
         }
 
         private LosingSignals(LockBackend correct, AtomicInteger left) {
@@ -494,7 +494,7 @@ final class ReadWriteMutants {
                             @Override
                             Acquisition tryAcquireRead(LockRequest request) {
                                 return withToken(super.tryAcquireRead(request), token ->
-                                        (Long) store.shared.computeIfAbsent("token", absent -> token));
+                                        (Long) store.shared.computeIfAbsent("token", _ -> token));
                             }
                         }),
                 backend(

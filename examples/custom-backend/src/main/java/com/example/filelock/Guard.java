@@ -40,7 +40,7 @@ final class Guard implements AutoCloseable {
     /** Waits for the right no longer than the bound. */
     static Guard take(Path file, Duration bound) throws IOException {
         long deadlineNanos = System.nanoTime() + bound.toNanos();
-        ReentrantLock threads = THREADS.computeIfAbsent(file, absent -> new ReentrantLock(true));
+        ReentrantLock threads = THREADS.computeIfAbsent(file, _ -> new ReentrantLock(true));
         try {
             if (!threads.tryLock(bound.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw notApplied("no answer in time from " + file);

@@ -31,7 +31,7 @@ final class KotlinCompiler {
                 "-no-reflect",
                 "-Werror",
                 "-jvm-target",
-                "17",
+                "25",
                 "-classpath",
                 classPath(),
                 "-d",

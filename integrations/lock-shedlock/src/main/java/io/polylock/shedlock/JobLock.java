@@ -4,7 +4,6 @@ package io.polylock.shedlock;
 import io.polylock.DistributedLock;
 import io.polylock.Lease;
 import io.polylock.LeaseLostException;
-import io.polylock.ReleaseOutcome;
 import java.util.Optional;
 import java.util.function.Function;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
@@ -26,7 +25,7 @@ final class JobLock extends AbstractSimpleLock {
     /** Does not throw if the lease was lost, because ShedLock would then hide an exception of the job. */
     @Override
     protected void doUnlock() {
-        ReleaseOutcome unused = lease.release();
+        var _ = lease.release();
     }
 
     /** Does not release a lost lease, because the job continues, and the rest of the TTL may still protect it. */

@@ -47,7 +47,7 @@ class ScheduledJobIT {
                     List.of(urls),
                     process -> process.redirectError(ProcessBuilder.Redirect.INHERIT));
             BlockingQueue<String> answers = new LinkedBlockingQueue<>();
-            Thread unused = jvm.read(answers::add, () -> {});
+            Thread _ = jvm.read(answers::add, () -> {});
             return new Node(jvm, answers);
         }
 

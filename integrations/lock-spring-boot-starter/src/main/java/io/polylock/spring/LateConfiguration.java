@@ -110,7 +110,7 @@ final class LateConfiguration {
 
         @Override
         public void registerBeanDefinitions(AnnotationMetadata importing, BeanDefinitionRegistry registry) {
-            var unused = AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+            var _ = AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
         }
     }
 }

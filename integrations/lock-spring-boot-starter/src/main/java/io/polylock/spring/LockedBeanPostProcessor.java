@@ -106,7 +106,7 @@ final class LockedBeanPostProcessor implements BeanPostProcessor, AopInfrastruct
             return bean;
         }
         if (AopUtils.isAopProxy(target)) {
-            var unused = postProcessAfterInitialization(target, name);
+            var _ = postProcessAfterInitialization(target, name);
         } else if (AopUtils.isJdkDynamicProxy(bean)
                 && bean instanceof Advised proxy
                 && methods.getClassFilter().matches(target.getClass())) {

@@ -69,7 +69,7 @@ public final class LockedCalls {
 
     /** Like {@link #call}, for work without a result. */
     public void run(Collection<String> lockNames, Duration wait, Runnable work) {
-        var unused = callFrom(work.getClass().getNestHost(), lockNames, wait, () -> {
+        var _ = callFrom(work.getClass().getNestHost(), lockNames, wait, () -> {
             work.run();
             return true;
         });

@@ -50,7 +50,7 @@ class ApplicationsIT {
                     arguments,
                     builder -> builder.redirectErrorStream(true));
             Shop shop = new Shop(jvm, new CopyOnWriteArrayList<>());
-            Thread unused = jvm.read(shop.output::add, () -> {});
+            Thread _ = jvm.read(shop.output::add, () -> {});
             return shop;
         }
 

@@ -189,7 +189,7 @@ class LockedModeTest {
     void nestedFuturesRunTogetherOnlyUnderAReadLease() {
         CompletableFuture<String> work = new CompletableFuture<>();
         Function<String, CompletableFuture<String>> twoReads = id -> {
-            var unused = prices.readFuture(id, () -> work);
+            var _ = prices.readFuture(id, () -> work);
             return prices.readFuture(id, () -> CompletableFuture.completedFuture("second"));
         };
 

@@ -368,7 +368,7 @@ class LockedTest {
             assertThat(Thread.interrupted()).isTrue();
             assertThat(other.isHeld()).isTrue();
         } finally {
-            boolean unused = Thread.interrupted();
+            var _ = Thread.interrupted();
         }
     }
 

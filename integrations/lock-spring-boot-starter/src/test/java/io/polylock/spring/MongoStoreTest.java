@@ -212,7 +212,7 @@ class MongoStoreTest {
 
         @Override
         protected MongoDatabase doGetMongoDatabase(String name) {
-            return super.doGetMongoDatabase("tenant-" + Thread.currentThread().getId());
+            return super.doGetMongoDatabase("tenant-" + Thread.currentThread().threadId());
         }
     }
 

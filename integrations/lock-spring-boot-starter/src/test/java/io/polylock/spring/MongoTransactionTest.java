@@ -215,7 +215,7 @@ class MongoTransactionTest {
                                 end.run();
                             });
                     Runnable lose = () -> {
-                        var unused = elsewhere.revoke(lock());
+                        var _ = elsewhere.revoke(lock());
                         Eventually.until(LIMIT, () -> !leases.get(0).isHeld());
                     };
                     TransactionTemplate caller =

@@ -235,8 +235,7 @@ class RedisConnectionsIT {
         withUrl.withPropertyValues("polylock.close-grace=10ms").run(context -> {
             LockManager manager = context.getBean(LockManager.class);
             RecordingSignalListener signals = new RecordingSignalListener();
-            var unused =
-                    manager.feature(ReleaseSignals.class).orElseThrow().watch(new LockName("a"), signals, PATIENCE);
+            var _ = manager.feature(ReleaseSignals.class).orElseThrow().watch(new LockName("a"), signals, PATIENCE);
 
             context.stop();
 

@@ -43,7 +43,7 @@ final class ShopProcess {
         @Locked(value = "nightly-report", ifLocked = IfLocked.SKIP)
         public void report() throws InterruptedException {
             System.out.println("job started");
-            boolean unused = new CountDownLatch(1).await(1500, TimeUnit.MILLISECONDS);
+            var _ = new CountDownLatch(1).await(1500, TimeUnit.MILLISECONDS);
             System.out.println("job ended");
         }
     }

@@ -86,7 +86,7 @@ public final class DefaultThreadLocks implements ThreadLocks, ThreadHolds.OfMana
 
         @Override
         public void lock() {
-            boolean unused = uninterruptibly(() -> {
+            boolean _ = uninterruptibly(() -> {
                 lockInterruptibly();
                 return true;
             });
@@ -221,7 +221,7 @@ public final class DefaultThreadLocks implements ThreadLocks, ThreadHolds.OfMana
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof ThreadLock same
-                    && same.source() == source()
+                    && same.source().equals(source())
                     && same.mode() == mode()
                     && same.lock.name().equals(lock.name());
         }

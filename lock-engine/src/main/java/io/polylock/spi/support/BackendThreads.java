@@ -184,7 +184,7 @@ public final class BackendThreads implements AutoCloseable {
             throw new RejectedExecutionException("the backend is closed");
         }
         try {
-            pools.computeIfAbsent(key, absent -> newPool.get()).execute(() -> runAndLeave(task));
+            pools.computeIfAbsent(key, _ -> newPool.get()).execute(() -> runAndLeave(task));
         } catch (OutOfMemoryError noThread) {
             leave();
             throw new RejectedExecutionException("the JVM cannot start a thread", noThread);

@@ -243,7 +243,7 @@ public class CapacityTest {
     void roundsOfSeveralLocksWithALockedRowDelayNoOtherLock(LeaseKind kind, CallKind call) {
         store.unanswered = name -> name.contains("-0");
         for (String prefix : List.of("healthy/a-", "healthy/b-", "healthy/c-")) {
-            var unused = clock.fork(() -> manager.acquireAll(names(prefix, 256), Duration.ofSeconds(1), kind::of));
+            var _ = clock.fork(() -> manager.acquireAll(names(prefix, 256), Duration.ofSeconds(1), kind::of));
             clock.advance(Duration.ZERO);
         }
 
@@ -325,7 +325,7 @@ public class CapacityTest {
         assertThat(readers).filteredOn(CompletableFuture::isDone).isEqualTo(readers.subList(0, ReadLeases.MAX_READERS));
         assertThat(store.acquires).hasValueLessThanOrEqualTo(ReadLeases.MAX_READERS + 1);
 
-        var unused = readers.get(0).join().releaseAsync();
+        var _ = readers.get(0).join().releaseAsync();
         clock.advance(ROUND_TRIP.multipliedBy(2));
         assertThat(readers.get(ReadLeases.MAX_READERS))
                 .as("the next reader, without a poll")
@@ -341,7 +341,7 @@ public class CapacityTest {
                 CallKind.ASYNCHRONOUS.call(clock, fixture.manager.lock("healthy/catalog"), MINUTE);
 
         for (int i = 0; i < 4; i++) {
-            var unused = calls(LeaseKind.READER, call, Collections.nCopies(50, "healthy/catalog"), MINUTE);
+            var _ = calls(LeaseKind.READER, call, Collections.nCopies(50, "healthy/catalog"), MINUTE);
             clock.advance(ROUND_TRIP.dividedBy(2));
         }
 

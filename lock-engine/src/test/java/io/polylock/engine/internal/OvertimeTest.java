@@ -37,7 +37,7 @@ class OvertimeTest {
         engine.clock.advance(WAIT.minusMillis(1));
         delayHandOvers(WAIT);
 
-        var unused = lease.releaseAsync();
+        var _ = lease.releaseAsync();
 
         assertThat(engine.clock.advanceUntil(call, Duration.ofMillis(249))).isFalse();
         engine.clock.advance(Duration.ofMillis(1));

@@ -72,7 +72,7 @@ final class RemoteStore extends DelegatingBackend {
     }
 
     private void holdBackReaders(LockRequest request) {
-        boolean unused = send(request, () -> {
+        boolean _ = send(request, () -> {
             delegate.feature(ReadLeases.class).orElseThrow().holdBackReaders(request);
             return true;
         });

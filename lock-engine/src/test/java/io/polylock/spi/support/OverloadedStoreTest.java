@@ -144,7 +144,7 @@ class OverloadedStoreTest {
         int calls = 0;
         for (int step = 1; step <= 2 * SECONDS * STEPS_PER_SECOND; step++) {
             while (calls < load * capacity * step / STEPS_PER_SECOND) {
-                var unused = call.apply(calls++).thenRun(served::incrementAndGet);
+                var _ = call.apply(calls++).thenRun(served::incrementAndGet);
             }
             clock.advance(Duration.ofSeconds(1).dividedBy(STEPS_PER_SECOND));
             if (step == SECONDS * STEPS_PER_SECOND) {

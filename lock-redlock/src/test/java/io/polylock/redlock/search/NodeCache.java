@@ -138,14 +138,11 @@ final class NodeCache {
                     confirm.incarnation(),
                     scenario.decision().maxSkew()));
         }
-        if (event instanceof NodeEvent.Release release) {
-            searchedNode.release(requests.get(release.attempt()));
-        } else if (event == NodeEvent.Fault.LOSES_LOCK) {
-            searchedNode.store().evict(NAME.value());
-        } else if (event == NodeEvent.Fault.LOSES_COUNTER) {
-            searchedNode.store().dropCounter(NAME.value());
-        } else {
-            searchedNode.restart(otherLock);
+        switch (event) {
+            case NodeEvent.Release release -> searchedNode.release(requests.get(release.attempt()));
+            case NodeEvent.Fault.LOSES_LOCK -> searchedNode.store().evict(NAME.value());
+            case NodeEvent.Fault.LOSES_COUNTER -> searchedNode.store().dropCounter(NAME.value());
+            default -> searchedNode.restart(otherLock);
         }
         return Optional.empty();
     }

@@ -161,7 +161,7 @@ final class SimulatedLink implements LockBackend {
             }
             return send(request, () -> {
                 if (defect == Defect.RENEWAL_TAKES_FREE_NODES) {
-                    Vote.Join unused = node.member().join(request, Optional.empty());
+                    var _ = node.member().join(request, Optional.empty());
                 }
                 return node.backend().renew(request);
             });
@@ -195,7 +195,7 @@ final class SimulatedLink implements LockBackend {
             }
             long limit = time.now() + request.answerWithin().toNanos();
             CompletableFuture<Vote.Join> result = new CompletableFuture<>();
-            var unused = send(
+            var _ = send(
                             request,
                             () -> vote(
                                     request,

@@ -24,7 +24,7 @@ final class SimulatedNode {
         this.number = number;
         this.store = MemoryStore.on(clock);
         this.backend = MemoryLockBackend.of(store);
-        Object unused = member().vouch(ANSWER_WITHIN);
+        var _ = member().vouch(ANSWER_WITHIN);
     }
 
     int number() {

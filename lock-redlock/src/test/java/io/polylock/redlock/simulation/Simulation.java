@@ -174,7 +174,7 @@ final class Simulation {
                 case RELEASE -> {
                     Optional<LockRequest> held = client.endLease();
                     if (held.isPresent()) {
-                        Ownership unused = client.backend().release(held.get());
+                        var _ = client.backend().release(held.get());
                     }
                 }
                 default -> handOver(client, clients.get(event.other()));
@@ -207,7 +207,7 @@ final class Simulation {
             }
         }
         before.ifPresent(old -> {
-            Ownership unused = client.backend().release(old); // as a manager does with a lost lease
+            var _ = client.backend().release(old); // as a manager does with a lost lease
         });
     }
 
@@ -251,7 +251,7 @@ final class Simulation {
             history.renewed(assumedLease.request().owner(), floor);
         }
         if (answer != Ownership.HELD) {
-            Optional<LockRequest> unused = client.endLease();
+            var _ = client.endLease();
         } else if (client.assumedLease().isPresent()) { // a renewal does not extend a lease that has ended
             assumeLease(client, assumedLease.request(), start);
         }

@@ -79,7 +79,7 @@ final class Loads {
             do {
                 free.acquire();
                 long start = System.nanoTime();
-                Future<?> unused = call.start(locks, client.threads()).whenComplete((released, failure) -> {
+                Future<?> _ = call.start(locks, client.threads()).whenComplete((released, failure) -> {
                     if (failure == null) {
                         timings.succeeded(start);
                     } else {

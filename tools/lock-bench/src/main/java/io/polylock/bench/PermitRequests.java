@@ -63,7 +63,7 @@ final class PermitRequests implements AutoCloseable {
         try (PermitRequests polylock = new PermitRequests(Semaphores::ofPolylock);
                 PermitRequests redisson = new PermitRequests(Semaphores::ofRedisson)) {
             for (PermitRequests library : List.of(polylock, redisson)) {
-                double unused = library.perGrant(4, 8); // opens connections and loads scripts
+                var _ = library.perGrant(4, 8); // opens connections and loads scripts
             }
             out.println("| situation | Polylock | Redisson |\n|---|---:|---:|");
             for (Map.Entry<String, Measurement> row : rows.entrySet()) {

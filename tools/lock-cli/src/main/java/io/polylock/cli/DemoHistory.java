@@ -163,7 +163,7 @@ final class DemoHistory {
     }
 
     WorkerSummary summary(int worker) {
-        return summaries.computeIfAbsent(worker, absent -> new WorkerSummary());
+        return summaries.computeIfAbsent(worker, _ -> new WorkerSummary());
     }
 
     Map<Integer, WorkerSummary> summaries() {

@@ -83,7 +83,7 @@ class UrlFaultsIT {
 
     private static String run(String url, String rules, String... options) {
         StringWriter out = new StringWriter();
-        int unused = Main.commandLine()
+        int _ = Main.commandLine()
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(out, true))
                 .execute(Stream.concat(Stream.of("tck", url, "--rules", rules), Stream.of(options))

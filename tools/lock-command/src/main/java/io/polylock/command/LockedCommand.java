@@ -72,7 +72,7 @@ final class LockedCommand {
         program.check();
         Optional<ForkedShell> shell = ForkedShell.find();
         List<ProcessHandle> waiting = shell.isPresent() ? List.of(shell.get().process()) : List.of();
-        Duration unused = renewGuard(guard, waiting);
+        var _ = renewGuard(guard, waiting);
         RunningCommand running = signals.start(
                 () -> {
                     // Once more, because this process may have been stopped before the guard had its first deadline.

@@ -107,7 +107,7 @@ public final class ChildJvm implements AutoCloseable {
                     .start();
             suspension = Optional.of(helper);
             // returns null if the process has ended
-            String unused = helper.inputReader(UTF_8).readLine();
+            var _ = helper.inputReader(UTF_8).readLine();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot suspend process " + process.pid(), e);
         }
@@ -154,7 +154,7 @@ public final class ChildJvm implements AutoCloseable {
     /** Kills the process (SIGKILL), also a suspended one. What it has printed can still be read. */
     public void kill() {
         // not by Process, which would close the pipe of the output
-        boolean unused = process.toHandle().destroyForcibly();
+        var _ = process.toHandle().destroyForcibly();
     }
 
     /** Kills the process, and ends its suspension. */

@@ -76,7 +76,7 @@ final class ExhaustedMongoPool implements FaultInjector.Pool {
         public void commandStarted(CommandStartedEvent event) {
             if (event.getCommandName().equals(BLOCKED)) {
                 inUse.incrementAndGet();
-                boolean unused = Await.slowlyWithin(LIMIT, () -> givenBack);
+                boolean _ = Await.slowlyWithin(LIMIT, () -> givenBack);
             }
         }
     }

@@ -108,7 +108,7 @@ public final class GaleraCluster implements MySqlCluster {
 
     private static List<String> asAccount(List<String> command, Path directory) throws IOException {
         ServerAccount account = ServerAccount.giveOwnership(directory);
-        String unused = Command.run(List.of("chown", "-R", "--reference=.", "."), directory);
+        var _ = Command.run(List.of("chown", "-R", "--reference=.", "."), directory);
         return account.commandAsAccount(command);
     }
 

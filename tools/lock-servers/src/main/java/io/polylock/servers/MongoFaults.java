@@ -93,7 +93,7 @@ public final class MongoFaults extends DatabaseFaults {
 
     @Override
     public void forget() {
-        Object unused = withLocks(locks -> locks.deleteMany(new Document()));
+        Object _ = withLocks(locks -> locks.deleteMany(new Document()));
     }
 
     @Override
@@ -184,7 +184,7 @@ public final class MongoFaults extends DatabaseFaults {
 
     private void setValidator(String json) {
         Document command = new Document("collMod", COLLECTION).append("validator", Document.parse(json));
-        Object unused = server.admin()
+        Object _ = server.admin()
                 .call(client -> client.getDatabase(MongoAdmin.DATABASE).runCommand(command));
     }
 
@@ -197,7 +197,7 @@ public final class MongoFaults extends DatabaseFaults {
 
     private Intervention document(String what, String json) {
         return new Intervention(what, name -> {
-            Object unused = withLocks(
+            Object _ = withLocks(
                     locks -> locks.replaceOne(id(name), Document.parse(json), new ReplaceOptions().upsert(true)));
         });
     }

@@ -80,7 +80,7 @@ public final class MongoReplicaSet implements AutoCloseable {
                 .server()
                 .admin("{replSetInitiate: {_id: '" + MongoAdmin.REPLICA_SET + "', members: " + members + "}}");
         nodes.forEach(Node::awaitData);
-        Node unused = awaitPrimary(nodes);
+        var _ = awaitPrimary(nodes);
     }
 
     /** The URL of the database {@code polylock} with all nodes. It has options, but none that change how the driver works. */
@@ -128,7 +128,7 @@ public final class MongoReplicaSet implements AutoCloseable {
     public void stepDown() {
         Node primary = awaitPrimary(nodes);
         primary.server().admin("{replSetStepDown: 60}");
-        Node unused = awaitPrimary(allBut(primary));
+        var _ = awaitPrimary(allBut(primary));
     }
 
     /**
@@ -165,7 +165,7 @@ public final class MongoReplicaSet implements AutoCloseable {
         Collections.min(secondaries, Comparator.comparing(Node::lastWrite))
                 .server()
                 .admin("{replSetFreeze: 60}");
-        Node unused = awaitPrimary(secondaries);
+        var _ = awaitPrimary(secondaries);
     }
 
     /**

@@ -53,7 +53,7 @@ record MySqlTemplate(MySqlHome home, Path data, String adminPassword) {
 
     /** Copies the data directory into another directory, and returns the copy. */
     Path copyInto(Path directory) {
-        String unused = Command.run(List.of("cp", "-R", data.toString(), directory.toString()), directory);
+        var _ = Command.run(List.of("cp", "-R", data.toString(), directory.toString()), directory);
         return directory.resolve(data.getFileName());
     }
 
@@ -65,7 +65,7 @@ record MySqlTemplate(MySqlHome home, Path data, String adminPassword) {
             String prelude = home.isMariaDb() ? MARIADB_PRELUDE : "";
             Path accounts = Files.writeString(
                     scratch.resolve("accounts.sql"), prelude + ACCOUNTS.formatted(password, MySqlServer.PASSWORD));
-            String unused = Command.run(home.initialisation(data, accounts), scratch);
+            var _ = Command.run(home.initialisation(data, accounts), scratch);
             Files.deleteIfExists(data.resolve("auto.cnf")); // a replica of MySQL needs a UUID of its own
             return new MySqlTemplate(home, data, password);
         } catch (IOException e) {

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -32,13 +31,10 @@ final class PostgresHome {
     /**
      * The directory above {@code bin}.
      *
-     * @throws IllegalStateException if there is none, or if the setting {@code POLYLOCK_POSTGRES_VERSION} asks for
-     *     another version
+     * @throws IllegalStateException if there is none
      */
     static Path find() {
-        Path home = Setting.POSTGRES_HOME.value().map(Path::of).orElseGet(PostgresHome::bundled);
-        Setting.POSTGRES_VERSION.value().ifPresent(wanted -> requireVersion(home, wanted));
-        return home;
+        return Setting.POSTGRES_HOME.value().map(Path::of).orElseGet(PostgresHome::bundled);
     }
 
     /** The path of a program. */
@@ -71,14 +67,6 @@ final class PostgresHome {
                 + " are not on the class path. Either start a PostgreSQL server and set "
                 + Setting.POSTGRES_URL + " to its JDBC URL, or install PostgreSQL and set " + Setting.POSTGRES_HOME
                 + " to the directory that holds its bin/postgres and bin/initdb.");
-    }
-
-    private static void requireVersion(Path home, String wanted) {
-        String version = Command.run(List.of(program(home, "postgres").toString(), "--version"), home);
-        if (!version.contains(" " + wanted + ".")) {
-            throw new IllegalStateException(Setting.POSTGRES_VERSION + " is " + wanted + ", but the server in " + home
-                    + " is " + version.strip() + "; the build takes the version by -Dpolylock.postgres.version");
-        }
     }
 
     private static synchronized Path bundled() {

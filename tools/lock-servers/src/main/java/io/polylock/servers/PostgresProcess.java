@@ -112,7 +112,7 @@ final class PostgresProcess implements ServerProcess {
             if (preload.isPresent()) {
                 Path clock = Supervisor.clockFile(directory);
                 ClockPreload.create(clock, offset);
-                ServerAccount unused = ServerAccount.giveOwnership(clock);
+                var _ = ServerAccount.giveOwnership(clock);
                 server.addAll(preload.get().command(clock));
             } else {
                 server.add(PostgresHome.program(template.home(), "postgres").toString());
@@ -135,8 +135,7 @@ final class PostgresProcess implements ServerProcess {
     /** Makes the server in a directory a standby from its next start on. */
     static void markAsStandby(Path directory) {
         try {
-            ServerAccount unused =
-                    ServerAccount.giveOwnership(Files.createFile(data(directory).resolve("standby.signal")));
+            var _ = ServerAccount.giveOwnership(Files.createFile(data(directory).resolve("standby.signal")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

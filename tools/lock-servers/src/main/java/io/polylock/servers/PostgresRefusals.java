@@ -58,7 +58,7 @@ final class PostgresRefusals {
         server.kill();
         try {
             Path created = Files.createFile(signal);
-            ServerAccount unused = ServerAccount.giveOwnership(created);
+            var _ = ServerAccount.giveOwnership(created);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -50,7 +50,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
 
     /** Copies the data directory into another directory. */
     void copyInto(Path directory, ServerAccount account) {
-        String unused = Command.run(
+        var _ = Command.run(
                 account.commandAsAccount(List.of("cp", "-R", data.toString(), directory.toString())), directory);
     }
 
@@ -64,7 +64,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
             byte[] secret = new byte[16];
             new SecureRandom().nextBytes(secret);
             String password = HexFormat.of().formatHex(secret);
-            String unused = Command.run(
+            var _ = Command.run(
                     account.commandAsAccount(List.of(
                             PostgresHome.program(home, "postgres").toString(),
                             "--single",
@@ -95,7 +95,7 @@ record PostgresTemplate(Path home, Path data, String adminPassword) {
                 "--auth=trust",
                 "--wal-segsize=1",
                 "--no-sync"));
-        String unused = Command.run(command, scratch);
+        var _ = Command.run(command, scratch);
     }
 
     /** Does not show the password. */

@@ -119,7 +119,7 @@ public final class RedisFaults implements FaultInjector {
         if (server.hasMovableClock()) {
             server.lifecycle().jumpClock(offset);
             // Valkey reads the wall clock at most once a millisecond, so it may not have seen the jump before that.
-            boolean unused = Await.within(Duration.ofMillis(2), () -> false);
+            boolean _ = Await.within(Duration.ofMillis(2), () -> false);
         } else {
             FaultInjector.super.jumpClock(offset);
         }

@@ -141,7 +141,7 @@ public final class RedisSentinels implements LockServer {
     /** Makes the replica the master and the master the replica while both run, by a command to a sentinel. */
     public void changePlaces() {
         RedisServer newMaster = isMaster(master) ? replica() : master;
-        String unused = sentinels.get(0).ask("SENTINEL", "FAILOVER", SERVICE).toString();
+        var _ = sentinels.get(0).ask("SENTINEL", "FAILOVER", SERVICE).toString();
         awaitMaster(newMaster);
     }
 

@@ -13,8 +13,6 @@ enum Setting {
     POSTGRES_URL("polylock.postgres.url", "POLYLOCK_POSTGRES_URL"),
     /** The directory above {@code bin}. */
     POSTGRES_HOME("polylock.postgres.home", "POLYLOCK_POSTGRES_HOME"),
-    /** The required major version. The build chooses the programs on the class path by it. */
-    POSTGRES_VERSION("polylock.postgres.version", "POLYLOCK_POSTGRES_VERSION"),
     MYSQL_URL("polylock.mysql.url", "POLYLOCK_MYSQL_URL"),
     /** The directory above {@code bin} or {@code sbin}, of MariaDB or MySQL. */
     MYSQL_HOME("polylock.mysql.home", "POLYLOCK_MYSQL_HOME"),

@@ -77,7 +77,7 @@ final class Supervisor {
     /** Sends an order to the script, and waits for its answer. */
     void order(String line) {
         shell.writeLine(line);
-        String unused = shell.readLine();
+        var _ = shell.readLine();
     }
 
     /** Starts a killed server again, in its directory. */

@@ -123,7 +123,7 @@ public final class TestCertificates {
                 "-validity",
                 "30"));
         command.addAll(List.of(more));
-        String unused = Command.run(command, directory);
+        var _ = Command.run(command, directory);
     }
 
     private void writePem(String who) throws IOException, GeneralSecurityException {

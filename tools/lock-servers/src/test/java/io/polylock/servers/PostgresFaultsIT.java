@@ -347,7 +347,7 @@ class PostgresFaultsIT {
 
         private void done(String sql) {
             try {
-                String unused = ask(connection, sql);
+                var _ = ask(connection, sql);
             } catch (SQLException e) {
                 throw new IllegalStateException(e);
             }

@@ -43,7 +43,6 @@ class PostgresServerIT {
     private static final int SILENCE_MILLIS = 300;
     private static final String URL_PROPERTY = "polylock.postgres.url";
     private static final String HOME_PROPERTY = "polylock.postgres.home";
-    private static final String VERSION_PROPERTY = "polylock.postgres.version";
 
     private static Connection open(LockServer server) throws SQLException {
         return DriverManager.getConnection(server.url());
@@ -511,14 +510,6 @@ class PostgresServerIT {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining(
                             directory.resolve("bin").resolve("initdb").toString());
-        }
-
-        @Test
-        void refuseAnotherVersionThanTheOneThatIsThere() {
-            System.setProperty(VERSION_PROPERTY, "9");
-            assertThatThrownBy(PostgresServer::start)
-                    .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContainingAll(VERSION_PROPERTY + ") is 9", "(PostgreSQL)");
         }
     }
 

@@ -190,7 +190,7 @@ class ServerProxyIT {
             assertThat(listener.ask("SUBSCRIBE", "news")).containsExactly("subscribe", "news", "1");
             client.send("INCR", "count");
             until(() -> direct.ask("GET", "count").equals(List.of("1")));
-            CompletableFuture<List<String>> unused = assertSilent(client);
+            var _ = assertSilent(client);
             direct.ask("PUBLISH", "news", "heard");
             assertThat(listener.answer()).containsExactly("message", "news", "heard");
         }

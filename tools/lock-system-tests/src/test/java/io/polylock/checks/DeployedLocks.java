@@ -99,7 +99,7 @@ public final class DeployedLocks implements Consumer<List<String>> {
             // These are left to the close.
             Lease held = lock.acquire(WAIT);
             held.onLost(cause -> {});
-            CompletableFuture<Lease> unused = contender.acquireAsync(WAIT);
+            var _ = contender.acquireAsync(WAIT);
             Leadership unusedCandidate = contender.lead();
         }
     }

@@ -54,7 +54,7 @@ public final class DeployedShop implements Consumer<List<String>> {
 
             CompletableFuture<String> nestedWork = new CompletableFuture<>();
             checkout.underTheSameLock(() -> {
-                CompletableFuture<String> unused = orders.pay(nestedWork);
+                var _ = orders.pay(nestedWork);
                 assertThatThrownBy(() -> orders.pay(nestedWork)).isInstanceOf(LockTimeoutException.class);
             });
             nestedWork.complete("paid");

@@ -147,7 +147,7 @@ class FirstCallsIT {
     void asynchronousCallsDoNotBlockTheirCaller() throws IOException {
         List<String> hosts = open(Port.STAYS_SILENT);
         LongSupplier waits = () -> ManagementFactory.getThreadMXBean()
-                .getThreadInfo(Thread.currentThread().getId())
+                .getThreadInfo(Thread.currentThread().threadId())
                 .getWaitedCount();
         for (String form : BACKENDS) {
             LockManager locks = LockManager.open(form.replace("@", "%s").formatted(hosts.toArray()));

@@ -124,8 +124,7 @@ class SourceRulesTest {
         for (Path file : mainSources()) {
             String module = ROOT.relativize(file).getName(0).toString();
             if (!module.equals("tools")) {
-                modules.computeIfAbsent(className(file), absent -> new TreeSet<>())
-                        .add(module);
+                modules.computeIfAbsent(className(file), _ -> new TreeSet<>()).add(module);
             }
         }
         modules.keySet().removeAll(SAME_JOB_IN_BOTH_REDIS_MODULES);

@@ -129,7 +129,7 @@ public final class PlainBackend implements LockBackend {
     }
 
     private <T> T callInMutex(String name, Deadline deadline, Work<T> work) {
-        Semaphore mutex = MUTEXES.computeIfAbsent(name, unused -> new Semaphore(1));
+        Semaphore mutex = MUTEXES.computeIfAbsent(name, _ -> new Semaphore(1));
         SessionPool.await(mutex, deadline);
         try {
             return pool.call(deadline, work);

@@ -24,7 +24,7 @@ public final class AsyncHold {
             granted.complete(lease);
             return work;
         });
-        Future<?> unused = call.exceptionally(granted::completeExceptionally);
+        Future<?> _ = call.exceptionally(granted::completeExceptionally);
     }
 
     /** Waits for the lease, and fails as {@code acquire} does. */

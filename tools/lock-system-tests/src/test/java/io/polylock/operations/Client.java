@@ -251,7 +251,7 @@ final class Client implements AutoCloseable {
 
     private void work(Runnable release) throws InterruptedException {
         try {
-            boolean unused = pause(traffic.paced(STEP));
+            var _ = pause(traffic.paced(STEP));
         } finally {
             release.run();
         }
@@ -265,7 +265,7 @@ final class Client implements AutoCloseable {
             Optional<Lease> lease = lock(lock).tryAcquire();
             if (lease.isPresent()) {
                 Holding second = history.add(Call.since(sent, this, lock), lease.get());
-                boolean unused = kept.observe();
+                var _ = kept.observe();
                 second.release();
             }
         }

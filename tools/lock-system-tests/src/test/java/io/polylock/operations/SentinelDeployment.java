@@ -48,7 +48,7 @@ final class SentinelDeployment implements Deployment {
 
     /** Starts the servers for {@code lock-redis-simple}, with these options of the URL. */
     static SentinelDeployment forJedis(String options) {
-        return new SentinelDeployment((clients, ports, unused) -> "redis+sentinel://" + RedisClients.USER + ":"
+        return new SentinelDeployment((clients, ports, _) -> "redis+sentinel://" + RedisClients.USER + ":"
                 + RedisClients.PASSWORD + "@"
                 + ports.map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")) + "/"
                 + RedisSentinels.SERVICE + options);
@@ -70,7 +70,7 @@ final class SentinelDeployment implements Deployment {
     /** Promotes a replica without telling the master, which accepts writes until the sentinels reconfigure it. */
     void failOver(Trial trial) {
         servers.sentinels().get(0).ask("SENTINEL", "FAILOVER", RedisSentinels.SERVICE);
-        RedisServer unused = servers.awaitPromotion();
+        var _ = servers.awaitPromotion();
         trial.openClient();
         awaitRoleOfOldMaster(role -> role.get(0).equals("slave"));
     }
@@ -100,7 +100,7 @@ final class SentinelDeployment implements Deployment {
     void killMaster(Trial trial) {
         servers.master().kill();
         trial.openClient();
-        RedisServer unused = servers.awaitPromotion();
+        var _ = servers.awaitPromotion();
     }
 
     /**
@@ -112,7 +112,7 @@ final class SentinelDeployment implements Deployment {
         separateSentinels.forEach(Address::close);
         servers.master().ask("ACL", "SETUSER", "default", "-@all", "+client");
         servers.master().ask("CLIENT", "KILL", "TYPE", "replica");
-        RedisServer unused = servers.awaitPromotion();
+        var _ = servers.awaitPromotion();
         trial.openClient();
     }
 

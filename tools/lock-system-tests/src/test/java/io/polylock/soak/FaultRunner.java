@@ -65,7 +65,7 @@ record FaultRunner(
     private void during(Fault fault, Runnable begin, Runnable over) throws InterruptedException {
         begin.run();
         try {
-            boolean unused = end.await(fault.length().toMillis(), TimeUnit.MILLISECONDS);
+            var _ = end.await(fault.length().toMillis(), TimeUnit.MILLISECONDS);
         } finally {
             over.run();
         }

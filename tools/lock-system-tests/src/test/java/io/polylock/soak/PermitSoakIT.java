@@ -161,7 +161,7 @@ class PermitSoakIT {
         started.add(process);
         process.send(store.url());
         CompletableFuture<Void> outputEnded = new CompletableFuture<>();
-        Thread unused = process.read(line -> record(number, line.split(" ", -1)), () -> outputEnded.complete(null));
+        Thread _ = process.read(line -> record(number, line.split(" ", -1)), () -> outputEnded.complete(null));
         return new Worker(process, outputEnded);
     }
 

@@ -45,8 +45,7 @@ final class PermitWorker {
         try (LockManager manager = LockManager.of(
                 defect == Defect.NONE ? backend : new DefectiveBackend(backend, () -> defect),
                 ManagerOptions.DEFAULTS.withAnswerWithin(SoakClient.TTL))) {
-            Leadership unused =
-                    manager.lock(LEADER).withTtl(SoakClient.TTL).lead(lease -> work(lease, random.nextInt(150)));
+            Leadership _ = manager.lock(LEADER).withTtl(SoakClient.TTL).lead(lease -> work(lease, random.nextInt(150)));
             DistributedLock limited =
                     manager.lock(LIMITED).withTtl(SoakClient.TTL).withPermits(PERMITS);
             for (int i = 0; i < THREADS; i++) {

@@ -115,7 +115,7 @@ final class RecorderConnection implements Recorder {
     }
 
     private BlockingQueue<Long> answersTo(long client) {
-        return answers.computeIfAbsent(client, absent -> new ArrayBlockingQueue<>(1));
+        return answers.computeIfAbsent(client, _ -> new ArrayBlockingQueue<>(1));
     }
 
     /** Receives an answer. */

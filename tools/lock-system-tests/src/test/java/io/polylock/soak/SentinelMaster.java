@@ -44,7 +44,7 @@ final class SentinelMaster {
 
     private void resume() {
         broken.resume();
-        RedisServer unused = followed();
+        var _ = followed();
     }
 
     /**
@@ -59,7 +59,7 @@ final class SentinelMaster {
 
     private void restart() {
         broken.restart();
-        RedisServer unused = followed();
+        var _ = followed();
     }
 
     /** Waits for a master whose replica has all its data, and returns the master. */

@@ -88,7 +88,7 @@ record Soak(long seed, Duration length) {
                             Fault.plan(~seed, store.ofClients(), store.nodes().size(), WORKERS))
                     .map(plan -> threads.submit(new FaultRunner(store, workers, plan.iterator(), pastFaults, end)))
                     .toList();
-            boolean unused = end.await(length.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = end.await(length.toNanos(), TimeUnit.NANOSECONDS);
             end.countDown();
             for (Future<Void> breaker : breakers) {
                 breaker.get();
@@ -96,7 +96,7 @@ record Soak(long seed, Duration length) {
         } finally {
             end.countDown();
             threads.shutdown();
-            boolean unused = threads.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            var _ = threads.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 }

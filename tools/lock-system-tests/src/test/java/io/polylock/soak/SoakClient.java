@@ -168,7 +168,7 @@ final class SoakClient implements Runnable {
                 }
                 recordHolds();
             }
-            boolean unused = end.await(random.nextInt(10), TimeUnit.MILLISECONDS);
+            var _ = end.await(random.nextInt(10), TimeUnit.MILLISECONDS);
         }
 
         /** Uses the counters again, and releases the leases. */

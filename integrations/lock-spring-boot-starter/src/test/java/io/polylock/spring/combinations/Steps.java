@@ -35,7 +35,7 @@ final class Steps {
                     .doOnNext(begun -> cancellation.complete(null))
                     .then(Mono.delay(HEAD_START))
                     .thenMany(request)
-                    .subscribe(ignored -> {}, cancelledStep::completeExceptionally, () -> cancelledStep.complete(null));
+                    .subscribe(_ -> {}, cancelledStep::completeExceptionally, () -> cancelledStep.complete(null));
             return Mono.fromFuture(cancelledStep, true);
         });
     }

@@ -103,7 +103,7 @@ public final class AcquireAttempt {
         }
         if (acquisition instanceof Acquisition.Granted granted) {
             if (Thread.currentThread().isInterrupted()) {
-                var unused = leaseFactory.releaseOrUndo(context.blockingSender(), slot, request);
+                var _ = leaseFactory.releaseOrUndo(context.blockingSender(), slot, request);
                 Interrupts.check("during the request for", name);
             }
             return toLease.apply(granted.fencingToken());

@@ -76,23 +76,22 @@ public final class AcquireLoop implements AcquireSteps {
             }
             calls.lifecycle().requireOpen();
             Interrupts.check("while waiting for", waiter.name());
-            WaitStep step = waitQueues.nextStep(waiter);
-            if (step instanceof WaitStep.Ask ask) {
-                ask(ask.attemptContext());
-            } else if (step instanceof WaitStep.Subscribe subscribe) {
-                new QueueSubscriber(context, waitQueues, waiter.slot(), subscribe.queue()).start();
-            } else if (step instanceof WaitStep.Inspect inspect) {
-                send("reading the holder", () -> inspect(inspect.queue()));
-            } else if (step instanceof WaitStep.Pause pause) {
-                if (!hasAsked) {
-                    // The lock is held by this manager, or other calls are first in the queue.
-                    publishContended(Optional.empty());
+            switch (waitQueues.nextStep(waiter)) {
+                case WaitStep.Ask(var attempt) -> ask(attempt);
+                case WaitStep.Subscribe(var queue) ->
+                    new QueueSubscriber(context, waitQueues, waiter.slot(), queue).start();
+                case WaitStep.Inspect(var queue) -> send("reading the holder", () -> inspect(queue));
+                case WaitStep.Pause(var nanos) -> {
+                    if (!hasAsked) {
+                        // The lock is held by this manager, or other calls are first in the queue.
+                        publishContended(Optional.empty());
+                    }
+                    return new Progress.Paused(Duration.ofNanos(nanos));
                 }
-                return new Progress.Paused(Duration.ofNanos(pause.nanos()));
-            } else if (step instanceof WaitStep.TakeLease handedOver) {
-                return new Progress.Done(handedOver.lease());
-            } else {
-                throw waitQueues.timeoutException(waiter);
+                case WaitStep.TakeLease(var handedOver) -> {
+                    return new Progress.Done(handedOver);
+                }
+                case WaitStep.TimeOut _ -> throw waitQueues.timeoutException(waiter);
             }
         }
     }

@@ -129,7 +129,7 @@ public final class AsyncAcquire {
         }
         steps.join();
         timeout = context.workers().after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::timeOut);
-        CompletableFuture<Lease> unused = caller.future.whenComplete((lease, failure) -> end());
+        CompletableFuture<Lease> _ = caller.future.whenComplete((lease, failure) -> end());
         wakeUp();
         cancelTimersIfEnded();
     }
@@ -151,7 +151,7 @@ public final class AsyncAcquire {
                             this::startRun);
         } else {
             context.stepPool().execute(() -> {
-                var unused = startRun();
+                var _ = startRun();
             });
         }
     }
@@ -180,7 +180,7 @@ public final class AsyncAcquire {
         try {
             Progress progress = steps.runUntilPause();
             if (progress instanceof Progress.Pending pending) {
-                var unused = pending.answer()
+                var _ = pending.answer()
                         .whenComplete((value, failure) -> context.stepPool().execute(() -> run(paused)));
                 return;
             }
@@ -220,7 +220,7 @@ public final class AsyncAcquire {
     }
 
     private static void releaseUnused(LeaseHandle lease) {
-        CompletableFuture<?> unused = FullHeap.get(lease::startReleaseOfUnused);
+        CompletableFuture<?> _ = FullHeap.get(lease::startReleaseOfUnused);
     }
 
     private void fail(Throwable last) {
@@ -246,7 +246,7 @@ public final class AsyncAcquire {
             activityEnded();
             return;
         }
-        CompletableFuture<?> unused = pauseOver.whenComplete((value, closed) -> {
+        CompletableFuture<?> _ = pauseOver.whenComplete((value, closed) -> {
             if (closed != null) {
                 caller.fail(closed);
             } else if (!caller.future.isDone()) {

@@ -34,7 +34,7 @@ public final class AsyncCall<T> {
     /** Returns the result. The acquisition must start after this method, so that the body runs on the thread that completes it. */
     public CompletableFuture<T> startAfter(CompletableFuture<Lease> acquisition) {
         CompletableFuture<T> unusedResult = result.whenComplete((value, failure) -> acquisition.cancel(true));
-        CompletableFuture<Lease> unused = acquisition.whenComplete((lease, failure) -> {
+        CompletableFuture<Lease> _ = acquisition.whenComplete((lease, failure) -> {
             if (failure == null) {
                 run((LeaseHandle) lease);
             } else {
@@ -48,14 +48,14 @@ public final class AsyncCall<T> {
         if (result.isDone() || !lease.isHeld()) {
             // The application has ended the call, other stages have used the threads of the manager for too long, or
             // the machine slept.
-            CompletableFuture<?> unused = lease.startReleaseOfUnused();
+            var _ = lease.startReleaseOfUnused();
             LossCause cause = lease.lossCause().orElse(LossCause.EXPIRED);
             result.completeExceptionally(new LeaseLostException(lease.lockName(), cause));
             return;
         }
         CompletionStage<T> stage = startBody(lease);
         cancelWithResult(stage);
-        CompletionStage<T> unused = stage.whenComplete((value, failure) -> {
+        CompletionStage<T> _ = stage.whenComplete((value, failure) -> {
             CompletableFuture<?> unusedEnd =
                     lease.startRelease().thenRun(() -> end(lease, value, Optional.ofNullable(failure)));
         });
@@ -70,7 +70,7 @@ public final class AsyncCall<T> {
     }
 
     private void cancelWithResult(CompletionStage<?> stage) {
-        CompletableFuture<T> unused = result.whenComplete((value, failure) -> {
+        CompletableFuture<T> _ = result.whenComplete((value, failure) -> {
             try {
                 if (result.isCancelled()) {
                     stage.toCompletableFuture().cancel(true);

@@ -94,7 +94,7 @@ final class CallTime {
 
     void roundEnded(AcquireRound.Result round) {
         if (round.missed().isPresent()) {
-            var unused = endStep();
+            var _ = endStep();
         } else if (!round.kept().isEmpty()) {
             spentOnGrants = spentOnGrants.plus(endStep());
         }

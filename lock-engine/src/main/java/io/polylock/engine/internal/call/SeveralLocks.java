@@ -146,7 +146,7 @@ public final class SeveralLocks {
             next += some.size();
         }
         for (LeaseHandle lease : leases.subList(next, leases.size())) {
-            var unused = lease.startRelease();
+            var _ = lease.startRelease();
         }
     }
 

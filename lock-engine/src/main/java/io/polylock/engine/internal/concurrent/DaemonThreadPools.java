@@ -82,6 +82,6 @@ public final class DaemonThreadPools {
             }
             return true;
         });
-        List<Runnable> unused = shutdownNow();
+        var _ = shutdownNow();
     }
 }

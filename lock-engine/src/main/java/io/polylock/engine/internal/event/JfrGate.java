@@ -29,7 +29,7 @@ final class JfrGate {
 
     private static boolean available() {
         try {
-            var unused = JfrEvents.areRecorded();
+            var _ = JfrEvents.areRecorded();
             return true;
         } catch (LinkageError noModule) {
             return false;

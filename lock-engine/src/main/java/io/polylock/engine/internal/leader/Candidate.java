@@ -110,7 +110,7 @@ public final class Candidate implements Leadership {
             synchronized (this) {
                 waiting = false;
             }
-            boolean unused = Thread.interrupted();
+            var _ = Thread.interrupted();
         }
     }
 
@@ -171,7 +171,7 @@ public final class Candidate implements Leadership {
             return;
         }
         LockClock.Pause closer = context.clock().newPause();
-        CompletableFuture<Void> unused = ended.thenRun(closer::wake);
+        CompletableFuture<Void> _ = ended.thenRun(closer::wake);
         try {
             closer.await(longest);
         } catch (InterruptedException e) {

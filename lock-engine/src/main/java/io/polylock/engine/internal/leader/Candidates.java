@@ -97,7 +97,7 @@ public final class Candidates {
         all.forEach(Candidate::stop);
         // A task that closes the manager gets its interrupt afterwards, because it would end the grace of all holders.
         caller.ifPresent(own -> {
-            boolean unused = Thread.interrupted();
+            var _ = Thread.interrupted();
             own.leaveToTtl();
         });
         try {

@@ -46,7 +46,7 @@ final class Term {
             SafeLog.log(level, "the task of the leader of lock '" + lease.lockName() + "' failed", failure);
         } finally {
             end();
-            boolean unused = Thread.interrupted(); // No interrupt follows, so none can end the release.
+            var _ = Thread.interrupted(); // No interrupt follows, so none can end the release.
             ReleaseOutcome ignored = started ? lease.release() : lease.releaseUnused();
         }
     }

@@ -51,7 +51,7 @@ final class AsyncReleases {
             CompletableFuture<?> outcome, LockClock.Workers workers, Duration delay, Runnable action) {
         BestEffort.isolate(Level.DEBUG, "a release continues without its timer", () -> {
             LockClock.Scheduled timer = workers.after(delay, action);
-            CompletableFuture<?> unused = outcome.whenComplete((value, failure) -> timer.cancel());
+            CompletableFuture<?> _ = outcome.whenComplete((value, failure) -> timer.cancel());
         });
     }
 }

@@ -197,9 +197,7 @@ public final class RenewalScheduler {
             Map<TimeLimit, List<ActiveLease>> byTimeLimit = new EnumMap<>(TimeLimit.class);
             for (ActiveLease lease : due) {
                 TimeLimit timeLimit = awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL;
-                byTimeLimit
-                        .computeIfAbsent(timeLimit, absent -> new ArrayList<>())
-                        .add(lease);
+                byTimeLimit.computeIfAbsent(timeLimit, _ -> new ArrayList<>()).add(lease);
             }
             scheduleNextAttempt(
                     byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()),
@@ -263,11 +261,10 @@ public final class RenewalScheduler {
                 + (context.store().isSeparate(key.mode) ? "separate-" : "") + magnitude;
         Executor threads = pools.computeIfAbsent(
                 List.of(server, name),
-                absent -> context.workers()
-                        .lane(name, context.settings().threads().renewals()));
+                _ -> context.workers().lane(name, context.settings().threads().renewals()));
         return queues.computeIfAbsent(
                 List.of(server, name, key.mode, key.intervalMagnitude, key.maxSize),
-                absent -> new RenewalQueue(threads, timeLimit, key.maxSize, new LinkedBlockingQueue<>()));
+                _ -> new RenewalQueue(threads, timeLimit, key.maxSize, new LinkedBlockingQueue<>()));
     }
 
     /**
@@ -280,7 +277,7 @@ public final class RenewalScheduler {
             long usual = leaseRenewer.timeLimitNanos(lease);
             if (usual > 0 && isDue(lease) && !lease.isAbandoned()) {
                 byMagnitude
-                        .computeIfAbsent(magnitude(usual), absent -> new ArrayList<>())
+                        .computeIfAbsent(magnitude(usual), _ -> new ArrayList<>())
                         .add(lease);
                 continue;
             }

@@ -61,14 +61,14 @@ public final class LeaseFactory {
                 new ActiveLease(context, grant, options, attemptContext.handoverSeries(), releaser, renewals);
         Duration remaining = lease.state().remaining();
         if (remaining.isZero() || remaining.compareTo(options.minValidity()) < 0) {
-            var unused = releaseOrUndo(sender, slot, request);
+            var _ = releaseOrUndo(sender, slot, request);
             return new AttemptResult.Failed(new LockBackendException(
                     Outcome.NOT_APPLIED,
                     "lock '" + slot.lockName() + "' was granted too late: its remaining validity was only "
                             + DurationText.rounded(remaining) + ", so it was released"));
         }
         if (!lifecycle.leaseStarted(lease)) {
-            var unused = releaseOrUndo(sender, slot, request);
+            var _ = releaseOrUndo(sender, slot, request);
             throw ManagerLifecycle.closedException();
         }
         waitQueues.leaseStarted(lease);

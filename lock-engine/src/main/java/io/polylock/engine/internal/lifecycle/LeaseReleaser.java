@@ -145,7 +145,7 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
             waitQueues.cancelHandover(nextWaiter);
         } else if (!waitQueues.completeHandover(nextWaiter, acquired.lease())) {
             // The releasing thread must not wait for a second request.
-            var unused = acquired.lease().startReleaseOfUnused();
+            var _ = acquired.lease().startReleaseOfUnused();
         }
     }
 }

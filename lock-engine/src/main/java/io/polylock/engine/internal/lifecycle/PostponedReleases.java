@@ -49,7 +49,7 @@ final class PostponedReleases {
         Map<Object, List<Map.Entry<ActiveLease, Long>>> byHolder = new LinkedHashMap<>();
         synchronized (dueNanos) {
             dueNanos.forEach((lease, due) -> byHolder.computeIfAbsent(
-                            lease.slot().isRead() ? lease.request().name() : lease, absent -> new ArrayList<>())
+                            lease.slot().isRead() ? lease.request().name() : lease, _ -> new ArrayList<>())
                     .add(Map.entry(lease, due)));
         }
         return byHolder.values().stream().map(this::replaceAll).toList();

@@ -176,7 +176,7 @@ public final class PermitQueues {
         }
 
         void start() {
-            CompletableFuture<Lease> unused = inner.future().whenComplete((lease, failure) -> {
+            CompletableFuture<Lease> _ = inner.future().whenComplete((lease, failure) -> {
                 if (failure == null) {
                     deliver((LeaseHandle) lease);
                 } else if (!inner.future().isCancelled()) {
@@ -215,7 +215,7 @@ public final class PermitQueues {
 
         private void deliver(LeaseHandle lease) {
             if (recipient.filter(call -> call.grant(lease)).isEmpty()) {
-                var unused = lease.startReleaseOfUnused();
+                var _ = lease.startReleaseOfUnused();
             }
         }
 

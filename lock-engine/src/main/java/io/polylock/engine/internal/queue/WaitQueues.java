@@ -93,7 +93,7 @@ public final class WaitQueues {
             if (waiter.slot().isRead()) {
                 // Earlier readers were admitted as soon as possible, so this can admit only the new waiter. That runs
                 // next, and needs no wake-up.
-                List<Waiter> unused = admitReaders(queue);
+                var _ = admitReaders(queue);
             }
         }
     }
@@ -284,7 +284,7 @@ public final class WaitQueues {
     public synchronized void leaseStarted(ActiveLease lease) {
         if (lease.slot().isRead()) {
             ownReaders
-                    .computeIfAbsent(lease.request().name(), absent -> new HashSet<>(2))
+                    .computeIfAbsent(lease.request().name(), _ -> new HashSet<>(2))
                     .add(lease);
         } else {
             ownLeases.put(lease.request().name(), lease);

@@ -72,7 +72,7 @@ public final class AsyncSplitPhase implements SplitPhase {
         CompletableFuture<T> answer = request.toCompletableFuture();
         Pending<T> pending = longest -> Futures.await(answer, LockClock.system(), longest);
         try {
-            Optional<T> unused = pending.answer(Duration.ZERO);
+            var _ = pending.answer(Duration.ZERO);
         } catch (LockBackendException ofTheStore) {
             // The caller gets it instead of the answer.
         }

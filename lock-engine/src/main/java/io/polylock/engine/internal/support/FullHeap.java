@@ -88,7 +88,7 @@ public final class FullHeap {
 
     static {
         // Links what a failure needs, because linking allocates too.
-        var unused = pauseAfter(new InternalError(new OutOfMemoryError("")));
+        var _ = pauseAfter(new InternalError(new OutOfMemoryError("")));
         LockSupport.parkNanos(0);
         renewReserve();
     }

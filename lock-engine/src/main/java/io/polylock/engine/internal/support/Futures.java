@@ -30,7 +30,7 @@ public final class Futures {
     public static <T> CompletableFuture<T> started(Supplier<? extends CompletionStage<T>> start) {
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
-            CompletionStage<T> unused = start.get().whenComplete((value, failure) -> {
+            CompletionStage<T> _ = start.get().whenComplete((value, failure) -> {
                 if (failure == null) {
                     result.complete(value);
                 } else {
@@ -87,7 +87,7 @@ public final class Futures {
             Duration longest,
             Consumer<InterruptedException> onInterrupt) {
         LockClock.Pause pause = clock.newPause();
-        CompletableFuture<?> unused = future.whenComplete((done, failure) -> pause.wake());
+        CompletableFuture<?> _ = future.whenComplete((done, failure) -> pause.wake());
         long start = clock.nanoTime();
         boolean interrupted = false;
         for (long waited = 0;

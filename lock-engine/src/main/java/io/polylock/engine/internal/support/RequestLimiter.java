@@ -178,7 +178,7 @@ public final class RequestLimiter {
     }
 
     private void run(Task task) {
-        CompletableFuture<?> unused = Futures.started(() -> task.start.get().thenRun(() -> {}))
+        CompletableFuture<?> _ = Futures.started(() -> task.start.get().thenRun(() -> {}))
                 .whenComplete((done, failure) -> {
                     giveBack(task);
                     startWaiting();

@@ -85,7 +85,7 @@ public final class SignalSubscriptions {
 
     public synchronized Subscriber add(String lock, SignalListener listener) {
         Subscriber subscriber = new Subscriber(lock, listener);
-        locks.computeIfAbsent(lock, absent -> new LockState()).subscribers.add(subscriber);
+        locks.computeIfAbsent(lock, _ -> new LockState()).subscribers.add(subscriber);
         return subscriber;
     }
 

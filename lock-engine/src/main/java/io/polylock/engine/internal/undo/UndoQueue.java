@@ -126,7 +126,7 @@ public final class UndoQueue {
             running.ifPresent(this::remove);
             entries.put(entry.request.owner(), entry);
             entriesPerLock
-                    .computeIfAbsent(entry.request.name(), absent -> new HashSet<>())
+                    .computeIfAbsent(entry.request.name(), _ -> new HashSet<>())
                     .add(entry);
             entriesPerServer.merge(entry.server, 1, Integer::sum);
             dropped = surplus(entry.server);
@@ -262,7 +262,7 @@ public final class UndoQueue {
         String server = sender.store().serverOf(request.name());
         return sender.release(entry.slot, request.withAnswerWithin(answerWithin))
                 .whenComplete((found, failure) -> {
-                    boolean unused = failure == null ? answeringServers.add(server) : answeringServers.remove(server);
+                    var _ = failure == null ? answeringServers.add(server) : answeringServers.remove(server);
                 });
     }
 

@@ -192,7 +192,7 @@ class AcquireAsyncTest {
                 DistributedLock lock = manager.lock(name);
                 // hold the lock until the stage is added, because a stage of a completed future runs on this thread
                 Lease before = lock.tryAcquire().orElseThrow();
-                CompletableFuture<Void> unused = lock.acquireAsync(MINUTE).thenAccept(lease -> {
+                CompletableFuture<Void> _ = lock.acquireAsync(MINUTE).thenAccept(lease -> {
                     blocked.countDown();
                     end.join();
                 });
@@ -236,8 +236,7 @@ class AcquireAsyncTest {
             throw ScriptedBackend.noAnswer();
         });
         for (int i = 0; i < 16; i++) { // two for each thread that sends requests
-            CompletableFuture<Lease> unused =
-                    engineFixture.manager.lock("other " + i).acquireAsync(Duration.ZERO);
+            var _ = engineFixture.manager.lock("other " + i).acquireAsync(Duration.ZERO);
         }
         CompletableFuture<Lease> last = async(Duration.ZERO);
 

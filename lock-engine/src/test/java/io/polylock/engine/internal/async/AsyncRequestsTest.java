@@ -89,7 +89,7 @@ class AsyncRequestsTest {
     void aBurstOfReleasesLeavesRoomForOtherCalls() throws Exception {
         Leases leases = fixture.run(() -> manager.acquireAll(names(4_000), MINUTE));
         leases.all().forEach(lease -> {
-            var unused = lease.releaseAsync();
+            var _ = lease.releaseAsync();
         });
         var others = IntStream.range(0, 200)
                 .mapToObj(i -> manager.lock("other/" + i).acquireAsync(MINUTE))
@@ -104,7 +104,7 @@ class AsyncRequestsTest {
     void releasesKeepUpWithGrantsUnderOverload() {
         AtomicInteger unreleased = new AtomicInteger();
         for (String name : names(6_000)) {
-            var unused = manager.lock(name)
+            var _ = manager.lock(name)
                     .acquireAsync(MINUTE)
                     .thenCompose(lease -> {
                         unreleased.incrementAndGet();
@@ -189,7 +189,7 @@ class AsyncRequestsTest {
         Duration slow = Duration.ofMillis(200);
         backend.delay = slow;
         store.onAcquire(request -> {
-            var unused = request.get();
+            var _ = request.get();
             throw ScriptedBackend.noAnswer();
         });
         names(97).forEach(name -> call(name, Duration.ZERO).isDone());
@@ -217,7 +217,7 @@ class AsyncRequestsTest {
     @Test
     void aTimeoutDuringAReleaseDoesNotCallTheLockHeld() {
         backend.delay = Duration.ofHours(1);
-        CompletableFuture<?> unused = fixture.acquire(manager.lock("a")).releaseAsync();
+        var _ = fixture.acquire(manager.lock("a")).releaseAsync();
         clock.advance(Duration.ZERO);
         CompletableFuture<Integer> call = call("a", Duration.ofSeconds(1));
         clock.advance(Duration.ofSeconds(1));

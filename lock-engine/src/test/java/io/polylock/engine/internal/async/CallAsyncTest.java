@@ -214,7 +214,7 @@ class CallAsyncTest {
 
     private void assertThatWorkDoesNotStart(DistributedLock lock, Duration sleep) {
         for (int i = 0; i < 18; i++) { // the most threads for stages
-            CompletableFuture<String> unused = engineFixture
+            CompletableFuture<String> _ = engineFixture
                     .manager
                     .lock("blocks/" + i)
                     .callAsync(HOUR, lease -> {
@@ -257,8 +257,7 @@ class CallAsyncTest {
             throw ScriptedBackend.noAnswer();
         });
         for (int i = 0; i < 20; i++) { // more calls than threads that send requests
-            CompletableFuture<Lease> unused =
-                    engineFixture.manager.lock("other " + i).acquireAsync(HOUR);
+            var _ = engineFixture.manager.lock("other " + i).acquireAsync(HOUR);
         }
         settle();
         work.complete("done");

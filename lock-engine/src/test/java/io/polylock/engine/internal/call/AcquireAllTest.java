@@ -119,7 +119,7 @@ class AcquireAllTest {
     void overtimeServesTheFreeLocksAfterABusyOne(int locks, long roundTrip, long wait, long hold) throws Exception {
         List<String> names =
                 IntStream.range(100, 100 + locks).mapToObj(Integer::toString).toList();
-        var unused = acquireByOtherClient(names.get(0), Duration.ofMillis(hold));
+        var _ = acquireByOtherClient(names.get(0), Duration.ofMillis(hold));
         engineFixture.backend.onAcquire(request -> {
             engineFixture.blockFor(Duration.ofMillis(roundTrip));
             return request.get();
@@ -209,7 +209,7 @@ class AcquireAllTest {
 
     @Test
     void aWaitingCallCountsOnceTowardTheLimit() throws Exception {
-        var unused = acquireByOtherClient("a", Duration.ofSeconds(2));
+        var _ = acquireByOtherClient("a", Duration.ofSeconds(2));
         LockManager manager = LockManager.of(
                 MemoryLockBackend.of(engineFixture.store),
                 ManagerOptions.DEFAULTS.withClock(engineFixture.clock).withMaxWaitingCalls(2));

@@ -381,7 +381,7 @@ class PermitsTest {
     @Test
     void aBlockingCallGetsItsPermitWhileStagesBlockTheThreadsThatCompleteFutures() {
         for (String name : List.of("a", "b")) {
-            var unused = fixture.manager.lock(name).callAsync(MINUTE, lease -> {
+            var _ = fixture.manager.lock(name).callAsync(MINUTE, lease -> {
                 fixture.blockFor(Duration.ofSeconds(5));
                 return CompletableFuture.completedFuture(true);
             });

@@ -29,7 +29,7 @@ class OverloadTest {
         assertThat(served).isCompleted();
         engineFixture.store.evict(EngineFixture.NAME);
         engineFixture.acquireByOtherClient(Duration.ofHours(1));
-        var unused = served.join().release();
+        var _ = served.join().release();
 
         engineFixture.clock.advance(Duration.ofSeconds(70));
 

@@ -122,7 +122,7 @@ class ReadLeasesTest {
     void aLostAnswerIsUndoneForItsReaderOnly() {
         fixture.acquire(read);
         fixture.backend.onAcquire(request -> {
-            Acquisition unused = request.get();
+            var _ = request.get();
             throw ScriptedBackend.noAnswer();
         });
 
@@ -152,7 +152,7 @@ class ReadLeasesTest {
                 .hasSize(2);
         delayAcquires();
 
-        Ownership unused = fixture.otherClient.release(writer);
+        var _ = fixture.otherClient.release(writer);
         fixture.clock.advance(ROUND_TRIP.multipliedBy(5));
 
         assertThat(readers).allMatch(CompletableFuture::isDone);
@@ -307,7 +307,7 @@ class ReadLeasesTest {
                     polling.lock.withMode(LockMode.READ).acquireAsync(MINUTE);
             CompletableFuture<Lease> writer = polling.startWaiter(MINUTE);
             polling.clock.advance(Duration.ofSeconds(10));
-            Ownership unused = polling.otherClient.release(other);
+            var _ = polling.otherClient.release(other);
             ReadLeases others = polling.otherClient.feature(ReadLeases.class).orElseThrow();
             assertThat(others.tryAcquireRead(other)).isInstanceOf(Acquisition.Granted.class);
             polling.run(() -> {

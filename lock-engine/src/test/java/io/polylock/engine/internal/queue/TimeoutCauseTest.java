@@ -95,7 +95,7 @@ class TimeoutCauseTest {
     @EnumSource
     void aReaderNamesAWaitingWriterOfItsManager(CallKind call) {
         fixture.acquire(read);
-        var unused = fixture.startWaiter(MINUTE);
+        var _ = fixture.startWaiter(MINUTE);
 
         assertThat(failureOf(call, read, WAIT))
                 .hasMessageEndingWith("; a waiting writer of this lock manager was ahead");
@@ -166,7 +166,7 @@ class TimeoutCauseTest {
     void aCallForAPermitSaysWhetherAllWereTaken(CallKind call) {
         for (int permit = 1; permit <= LeaseKind.PERMITS; permit++) {
             LockName slot = Slot.of(new LockName(EngineFixture.NAME), permit).storedName();
-            var unused = fixture.otherClient.tryAcquire(new LockRequest(slot, OwnerToken.random(), "", MINUTE, WAIT));
+            var _ = fixture.otherClient.tryAcquire(new LockRequest(slot, OwnerToken.random(), "", MINUTE, WAIT));
         }
         DistributedLock lock = LeaseKind.PERMIT.of(fixture.lock);
         assertThat(failureOf(call, lock, Duration.ZERO)).hasMessageEndingWith("; all 8 permits were taken");
@@ -279,7 +279,7 @@ class TimeoutCauseTest {
 
     private static void loseAGrantAndItsUndo(EngineFixture fixture, DistributedLock lock) {
         fixture.backend.onAcquire(step -> {
-            var unused = step.get();
+            var _ = step.get();
             throw ScriptedBackend.noAnswer();
         });
         fixture.backend.onRelease(step -> {

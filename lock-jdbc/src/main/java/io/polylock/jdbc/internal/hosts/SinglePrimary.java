@@ -97,7 +97,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
             return keep(contact, role);
         }
         LentConnection.abort(contact.connection());
-        var unused = moveOn(current, Optional.of(contact.node()));
+        var _ = moveOn(current, Optional.of(contact.node()));
         return openOnPrimary();
     }
 

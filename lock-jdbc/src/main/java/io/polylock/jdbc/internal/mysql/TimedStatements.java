@@ -115,7 +115,7 @@ final class TimedStatements {
             Deadline cancel = Deadline.in(Duration.ofNanos(onServer.remainingNanos() / 4 * 3));
             Optional<Scheduled> timeout = threads.atDeadline(cancel, () -> {
                 if (!isOver.getAndSet(true)) {
-                    var unused = Cancellation.start(threads, ofDriver::cancel);
+                    var _ = Cancellation.start(threads, ofDriver::cancel);
                 }
             });
             try {

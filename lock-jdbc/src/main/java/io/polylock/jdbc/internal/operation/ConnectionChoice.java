@@ -110,7 +110,7 @@ final class ConnectionChoice {
                 long nanos = deadline.share(2, Duration.ZERO)
                         .within(WAIT_FOR_COMPARISON)
                         .remainingNanos();
-                var unused = given.threads().await(startComparison(), Duration.ofNanos(nanos));
+                var _ = given.threads().await(startComparison(), Duration.ofNanos(nanos));
             }
             new TimedConnection(borrowed.connection(), deadline).limitWait();
             return source.equals(next());
@@ -136,7 +136,7 @@ final class ConnectionChoice {
                         .failure()
                         .filter(failure -> !SqlErrors.isUnsafeSetup(failure))
                         .isPresent()) {
-            var unused = startComparison();
+            var _ = startComparison();
         }
     }
 

@@ -44,7 +44,7 @@ public final class ConnectionPermit {
     void releaseAfter(SqlAction cancellation) {
         CompletableFuture<Boolean> isSent = Cancellation.start(threads, cancellation);
         threads.after(CANCEL_TIME, () -> isSent.complete(false));
-        var unused = isSent.thenRun(this::release);
+        var _ = isSent.thenRun(this::release);
     }
 
     /** Removes a holder. Each holder calls this once. */

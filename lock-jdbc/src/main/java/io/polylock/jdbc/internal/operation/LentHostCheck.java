@@ -40,7 +40,7 @@ final class LentHostCheck {
                 noteSeveralHosts();
             } else if (!PoolCopy.hasOneHost(source)) {
                 // Such a data source may change its URL, and the next host must then be compared with this one.
-                var unused = accepts(borrowed, deadline);
+                var _ = accepts(borrowed, deadline);
             }
             firstHost = Optional.of(host);
         } else if (!host.isEmpty() && !firstHost.get().equals(host)) {

@@ -66,7 +66,7 @@ final class BusyRows {
     synchronized Optional<CompletableFuture<Boolean>> enterAlone(String name) {
         return enter(name, marks.isOrdinary(name) ? mostStatements : 1)
                 ? Optional.empty()
-                : Optional.of(turns.computeIfAbsent(name, absent -> new CompletableFuture<>()));
+                : Optional.of(turns.computeIfAbsent(name, _ -> new CompletableFuture<>()));
     }
 
     /** Returns the future of the requests that wait for the row. The caller completes it, because it runs code of the manager. */

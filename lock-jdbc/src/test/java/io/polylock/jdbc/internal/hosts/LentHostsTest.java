@@ -125,7 +125,7 @@ class LentHostsTest {
     void aSessionAsksItsServerOnceAMinute() throws SQLException {
         AtomicInteger questions = new AtomicInteger();
         for (int second = 0; second < 120; second++) {
-            var unused = hosts.accepts(this, "a", () -> {
+            var _ = hosts.accepts(this, "a", () -> {
                 questions.incrementAndGet();
                 return writable("a");
             });

@@ -71,7 +71,7 @@ class GaleraIT {
             for (int i = 0; i < 5; i++) {
                 LockRequest request = fresh("behind/" + i);
                 first.execute("UPDATE orders SET state = state + 1");
-                var unused = granted(here.backend(), request);
+                var _ = granted(here.backend(), request);
 
                 assertThat(there.backend().release(request)).isEqualTo(Ownership.HELD);
             }
@@ -116,7 +116,7 @@ class GaleraIT {
         try (Pool.Client client = Pool.OWN.open(cluster.url(), 2);
                 Connection backup = first.connectAsAdmin()) {
             LockRequest held = Outages.unused(USUAL_LIMIT);
-            var unused = granted(client.backend(), held);
+            var _ = granted(client.backend(), held);
 
             PlainSql.execute(backup, "FLUSH TABLES WITH READ LOCK");
 
@@ -130,7 +130,7 @@ class GaleraIT {
                 Pool.Client client = Pool.OWN.open(
                         cluster.url().replace(Firewall.address(first.url()), Firewall.address(firewall.url())), 2)) {
             LockRequest held = Outages.unused(USUAL_LIMIT);
-            var unused = granted(client.backend(), held);
+            var _ = granted(client.backend(), held);
 
             firewall.dropSilently();
             failure(() -> client.backend().renew(held));

@@ -81,7 +81,7 @@ class LockedRowsIT {
 
         for (Deadline end = Deadline.in(Duration.ofSeconds(8)); !end.hasPassed(); ) {
             Duration limit = Duration.ofNanos(200_000 + random.nextInt(4_000_000));
-            Throwable unused = catchThrowable(() -> backend.tryAcquire(lease.withAnswerWithin(limit)));
+            Throwable _ = catchThrowable(() -> backend.tryAcquire(lease.withAnswerWithin(limit)));
 
             token(backend.tryAcquire(lease.withAnswerWithin(Database.PATIENCE)));
         }

@@ -195,7 +195,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                     .isEmpty()) {
                 throw notAccepted(lastFailure);
             }
-            return paused.thenCompose(unused -> submit());
+            return paused.thenCompose(_ -> submit());
         }
 
         /** Counts an attempt, or throws if the last one could not reach this node. */

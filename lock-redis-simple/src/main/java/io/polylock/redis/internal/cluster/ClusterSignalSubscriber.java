@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -176,7 +175,7 @@ public final class ClusterSignalSubscriber implements SignalSubscriber {
 
     private boolean trySubscribe(int slot, Deadline deadline) {
         return BestEffort.isolate(Level.DEBUG, "a subscription to a slot was not restored", () -> {
-            Future<?> unused = subscribe(slot, deadline);
+            var _ = subscribe(slot, deadline);
         });
     }
 

@@ -98,7 +98,7 @@ final class SlotSubscriptions implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the subscriptions for release signals are closed");
         }
-        SlotSubscription subscription = slots.computeIfAbsent(slot, absent -> new SlotSubscription());
+        SlotSubscription subscription = slots.computeIfAbsent(slot, _ -> new SlotSubscription());
         subscription.unused = false;
         Location location = new Location(
                 connections.computeIfAbsent(master, connectionFactory), channelType.channel(channelPrefix, slot));

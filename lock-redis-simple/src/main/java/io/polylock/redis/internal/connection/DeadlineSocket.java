@@ -49,7 +49,7 @@ final class DeadlineSocket extends Socket {
     boolean isReadable() throws IOException {
         try {
             setSoTimeout(1);
-            int unused = super.getInputStream().read();
+            var _ = super.getInputStream().read();
             return true;
         } catch (SocketTimeoutException noData) {
             return false;

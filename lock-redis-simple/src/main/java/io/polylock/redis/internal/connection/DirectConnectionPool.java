@@ -228,7 +228,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     private static void requireAccepted(Connection connection) throws IOException {
         try {
             connection.sendCommand(Protocol.Command.PING);
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
         } catch (JedisDataException ignored) {
             // the user may not run PING, but the server accepted the connection
         } catch (JedisConnectionException e) {

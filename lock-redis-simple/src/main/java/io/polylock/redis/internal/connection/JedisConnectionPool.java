@@ -61,7 +61,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         }
         if (result == IdleCheck.Result.BROKEN) {
             // the other idle connections are probably broken too, and there is no time to test each
-            Object unused = mapErrors(deadline, () -> awaitWorker(deadline, this::clear, late -> {}));
+            Object _ = mapErrors(deadline, () -> awaitWorker(deadline, this::clear, late -> {}));
         }
         return borrowUnchecked(deadline);
     }
@@ -200,7 +200,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof Exception cause ? cause : e;
         } catch (TimeoutException | InterruptedException e) {
-            CompletableFuture<Void> unused = result.thenAcceptAsync(late, this::runOnWorker);
+            CompletableFuture<Void> _ = result.thenAcceptAsync(late, this::runOnWorker);
             throw e;
         }
     }

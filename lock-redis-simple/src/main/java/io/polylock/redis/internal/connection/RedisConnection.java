@@ -4,7 +4,6 @@ package io.polylock.redis.internal.connection;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.Deadline;
 import java.time.Duration;
-import java.util.List;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
 
@@ -22,7 +21,7 @@ public interface RedisConnection {
     }
 
     default void flush() {
-        List<Object> unused = connection().getMany(0); // the only method of Jedis that flushes without reading a reply
+        var _ = connection().getMany(0); // the only method of Jedis that flushes without reading a reply
     }
 
     /** Reads the next reply. Returns {@link ReplyValues#NOTHING} if the server replied {@code null}. */

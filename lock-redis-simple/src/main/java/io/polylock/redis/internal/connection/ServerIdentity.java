@@ -59,7 +59,7 @@ record ServerIdentity(Optional<String> database, Optional<String> server) {
     private static void warnIfSelectIsPermitted(Connection connection) {
         connection.sendCommand(Command.SELECT, "0");
         try {
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
         } catch (JedisDataException notPermitted) {
             return;
         }

@@ -123,7 +123,7 @@ final class ScriptBatch {
     /** Reads both replies. If the server refused ASKING and therefore redirects the script, the refusal is the error. */
     private Object receiveAfterAsking() {
         try {
-            Object unused = connection.receive();
+            var _ = connection.receive();
         } catch (JedisDataException refusal) {
             if (RedisErrors.isConnectionRejected(refusal)) {
                 throw refusal; // no second reply follows

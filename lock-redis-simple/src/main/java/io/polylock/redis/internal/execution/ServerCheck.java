@@ -99,7 +99,7 @@ public final class ServerCheck {
     /** Some managed services report an older version than they support. */
     private static boolean supportsGetex(RedisConnection connection, Deadline deadline) {
         try {
-            Object unused = connection.exchange(new CommandArguments(Command.GETEX), deadline);
+            var _ = connection.exchange(new CommandArguments(Command.GETEX), deadline);
             return true;
         } catch (JedisDataException error) {
             return !RedisErrors.isUnknownCommand(error);

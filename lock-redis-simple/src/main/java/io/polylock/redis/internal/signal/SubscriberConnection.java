@@ -147,7 +147,7 @@ public final class SubscriberConnection implements SignalSubscriber {
         }
         if (isNeeded()) {
             try {
-                Subscription unused = open();
+                var _ = open();
             } catch (RuntimeException | Error noThread) {
                 context.after(Backoff.LONGEST, this::reconnect);
             }
@@ -217,7 +217,7 @@ public final class SubscriberConnection implements SignalSubscriber {
 
         /** Ends the connection, or does so as soon as the transport has provided the action for it. */
         void abort() {
-            Future<?> unused = abort.thenAccept(Runnable::run);
+            Future<?> _ = abort.thenAccept(Runnable::run);
         }
 
         /** Checks the connection until no call waits any more. */

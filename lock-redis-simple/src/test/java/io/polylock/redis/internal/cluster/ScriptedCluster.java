@@ -160,7 +160,7 @@ final class ScriptedCluster implements AutoCloseable {
     }
 
     private Queue<LockBackendException> failuresOf(Host node) {
-        return failures.computeIfAbsent(node, absent -> new ConcurrentLinkedQueue<>());
+        return failures.computeIfAbsent(node, _ -> new ConcurrentLinkedQueue<>());
     }
 
     private final class Node implements NodeExecutor {

@@ -42,7 +42,7 @@ public final class BrokenConnections {
      * @param parameters those of the request whose answer is missing
      */
     void closeSilent(Object[] parameters) {
-        Future<?> unused = close(all, each -> isSilent(each, parameters));
+        Future<?> _ = close(all, each -> isSilent(each, parameters));
         Future<?> unusedPings = forEach(free, this::isIdle, this::ping);
     }
 
@@ -85,7 +85,7 @@ public final class BrokenConnections {
         Channel pinged = connection.getChannel();
         connection.async(StringCodec.INSTANCE, RedisCommands.PING).whenComplete((pong, failure) -> {
             if (failure instanceof RedisTimeoutException && pinged.isActive()) {
-                Future<?> unused = close(List.of(connection), free::contains);
+                Future<?> _ = close(List.of(connection), free::contains);
             }
         });
     }

@@ -326,7 +326,7 @@ public final class RedissonInternals {
     }
 
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
-        Future<?> unused = Futures.started(batch::executeAsync).whenComplete((result, failure) -> {
+        Future<?> _ = Futures.started(batch::executeAsync).whenComplete((result, failure) -> {
             if (failure == null) {
                 scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
             } else {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import org.redisson.Redisson;
 import org.redisson.api.NodeType;
 import org.redisson.api.RedissonClient;
@@ -61,12 +60,12 @@ public final class SentinelQuery {
     private CompletableFuture<View> ask(RedisURI address) {
         RedisClient sentinel = manager().createClient(NodeType.SENTINEL, address, null);
         // the application's connection listeners must not take these connections for changes of the topology
-        sentinel.getConfig().setConnectedListener(ignored -> {}).setDisconnectedListener(ignored -> {});
+        sentinel.getConfig().setConnectedListener(_ -> {}).setDisconnectedListener(ignored -> {});
         return sentinel.connectAsync()
                 .thenCompose(connection -> connection.<Map<String, String>, Map<String, String>>async(
                         StringCodec.INSTANCE, RedisCommands.SENTINEL_MASTER, config().getMasterName()))
                 .whenComplete((fields, failure) -> {
-                    Future<?> unused = sentinel.shutdownAsync();
+                    var _ = sentinel.shutdownAsync();
                 })
                 .thenCompose(fields -> view(address.getScheme(), fields))
                 .toCompletableFuture();

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import javax.net.ssl.SSLException;
 import org.redisson.client.NettyHook;
 import org.redisson.client.RedisConnection;
@@ -60,7 +59,7 @@ final class HandshakeMonitor implements NettyHook {
             RedisConnection connection = RedisConnection.getFrom(context.channel());
             CompletableFuture<RedisConnection> connected = connection.getConnectionPromise();
             if (!connected.isDone()) { // done without an answer if the client sends neither AUTH nor PING
-                Future<?> unused = connection.closeAsync();
+                var _ = connection.closeAsync();
                 connected.completeExceptionally(
                         new SSLException("it closed the connection without an answer; " + hint));
             }

@@ -99,13 +99,13 @@ public final class OwnedRedissonClient implements AutoCloseable {
         public void afterChannelInitialization(Channel channel) {
             next.afterChannelInitialization(channel);
             if (closed.get()) {
-                Future<?> unused = channel.close();
+                var _ = channel.close();
             } else if (channel.eventLoop() instanceof SingleThreadEventExecutor loop) {
                 Runnable close = () -> {
-                    Future<?> unused = channel.close();
+                    var _ = channel.close();
                 };
                 loop.addShutdownHook(close);
-                Future<?> unused = channel.closeFuture().addListener(ended -> loop.removeShutdownHook(close));
+                Future<?> _ = channel.closeFuture().addListener(ended -> loop.removeShutdownHook(close));
             }
         }
     }

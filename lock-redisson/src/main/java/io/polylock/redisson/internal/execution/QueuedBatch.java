@@ -114,7 +114,7 @@ final class QueuedBatch {
             ScriptProgress progress = step.get();
             if (progress instanceof ScriptProgress.Waiting waiting) {
                 open.put(request, waiting);
-                Future<?> unused = waiting.answer().handle((reply, failure) -> answered.add(request));
+                Future<?> _ = waiting.answer().handle((reply, failure) -> answered.add(request));
             } else {
                 request.answered(progress.finish());
             }

@@ -216,8 +216,7 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Closes connections to the master of a request that has failed. Returns false if that has not ended by the deadline. */
     private boolean tryClose(ScriptRequest request, Function<BrokenConnections, Future<?>> close, Deadline deadline) {
         try {
-            Object unused =
-                    await(close.apply(internals.connections(request.call().lockKey())), deadline);
+            var _ = await(close.apply(internals.connections(request.call().lockKey())), deadline);
             return true;
         } catch (LockBackendException | RejectedExecutionException e) {
             return false;

@@ -129,7 +129,7 @@ public final class ScriptQueues {
     }
 
     private Master master(Supplier<String> key) {
-        return byAddress.computeIfAbsent(executor.masterOf(key), absent -> newMaster());
+        return byAddress.computeIfAbsent(executor.masterOf(key), _ -> newMaster());
     }
 
     private Master newMaster() {

@@ -94,7 +94,7 @@ public final class SentinelCheck {
     private static Future<?> firstAnswer(Poll poll, CompletableFuture<?> all) {
         CompletableFuture<Object> first = new CompletableFuture<>();
         poll.answers.forEach(answer -> {
-            Future<?> unused = answer.thenAccept(first::complete);
+            Future<?> _ = answer.thenAccept(first::complete);
         });
         return CompletableFuture.anyOf(first, all);
     }

@@ -192,7 +192,7 @@ public final class ReleaseChannel {
                 subscriptions.remove(0);
             }
         }
-        Future<?> unused = next.confirmed.whenComplete((done, failure) -> {
+        Future<?> _ = next.confirmed.whenComplete((done, failure) -> {
             if (failure == null) {
                 cancelled.end(); // Redisson may have restored it in the meantime
                 reportGap();
@@ -247,7 +247,7 @@ public final class ReleaseChannel {
 
         void begin() {
             // the status listener comes first, so that a cancellation between the two is noticed
-            Future<?> unused = Futures.started(
+            Future<?> _ = Futures.started(
                             () -> topic.addListenerAsync((StatusListener) this).thenCompose(this::addMessageListener))
                     .whenComplete((done, failure) -> completed(failure));
         }
@@ -275,7 +275,7 @@ public final class ReleaseChannel {
          */
         void end() {
             BestEffort.run("a subscription could not be ended", () -> {
-                Future<?> unused = topic.removeListenerAsync(messageListenerId, statusListenerId);
+                var _ = topic.removeListenerAsync(messageListenerId, statusListenerId);
             });
         }
     }

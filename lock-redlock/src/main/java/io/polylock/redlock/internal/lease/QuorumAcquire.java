@@ -204,7 +204,7 @@ public final class QuorumAcquire {
             CompletableFuture<Vote.Join> vote = Objects.requireNonNullElseGet(
                     joins.get(node),
                     () -> CompletableFuture.failedFuture(node.health().leftOut()));
-            var unused = vote.whenComplete((answer, failure) -> {
+            var _ = vote.whenComplete((answer, failure) -> {
                 if (failure != null) {
                     renewal.regainWhenANodeIsBack(request, startNanos);
                     if (node.asBackendException(failure).outcome() != Outcome.UNKNOWN) {

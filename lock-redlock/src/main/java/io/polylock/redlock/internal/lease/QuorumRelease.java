@@ -35,7 +35,7 @@ public final class QuorumRelease {
                         if (sent == null) {
                             node.releases().releaseInBackground(request);
                         } else {
-                            var unused = node.releases().repeatIfMissed(request, sent);
+                            var _ = node.releases().repeatIfMissed(request, sent);
                         }
                     }
                     return result;

@@ -104,7 +104,7 @@ public final class QuorumRenewal {
     private Ownership result(LockRequest request, OwnershipCount count) {
         Ownership ownership = count.renewalResult(request.name());
         if (ownership != Ownership.HELD) {
-            var unused = forEach(count, Ownership.HELD, node -> node.releases().releaseInBackground(request));
+            var _ = forEach(count, Ownership.HELD, node -> node.releases().releaseInBackground(request));
             quorum.nodes().stream()
                     .filter(node -> notCounting.containsKey(new LeaseOnNode(request.owner(), node)))
                     .forEach(node -> node.releases().releaseInBackground(request));
@@ -143,7 +143,7 @@ public final class QuorumRenewal {
         quorum.workers().after(pause, () -> {
             Duration left = request.ttl().minusNanos(quorum.clock().nanoTime() - startNanos);
             if (mayRegain.remove(request.owner(), mark) && left.compareTo(SHORTEST_TTL) > 0) {
-                var unused = renewAndRegain(request.withTtl(left), alone(request.withTtl(SHORTEST_TTL)))
+                var _ = renewAndRegain(request.withTtl(left), alone(request.withTtl(SHORTEST_TTL)))
                         .thenAccept(count -> {
                             if (count.isHeld()
                                     && count.answers().count(Ownership.HELD)
@@ -165,7 +165,7 @@ public final class QuorumRenewal {
                     && quorum.nodes().stream().anyMatch(node -> node.health().isDown())) {
                 regainWhenANodeIsBack(request, startNanos);
             }
-            var unused = forEach(count, Ownership.ABSENT, node -> {
+            var _ = forEach(count, Ownership.ABSENT, node -> {
                         if (count.isHeld()) {
                             regain(new LeaseOnNode(request.owner(), node), request);
                         }
@@ -209,7 +209,7 @@ public final class QuorumRenewal {
             return;
         }
         LockClock.Scheduled forgetting = stopCounting(onNode, request);
-        var unused = onNode.node
+        var _ = onNode.node
                 .join(request, Optional.empty())
                 .thenCompose(vote -> vote instanceof Vote.Joined joined
                         ? count(request, alone(request.withTtl(SHORTEST_TTL))).thenAccept(count -> {

@@ -8,7 +8,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Memory;
 import io.polylock.spi.OwnerToken;
-import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
 import java.time.Duration;
 import java.util.Collections;
@@ -61,8 +60,7 @@ public final class NodeMonitor {
 
     /** The next check is also scheduled if this one gets no thread. */
     private void start() {
-        var unused = Futures.started(
-                        () -> CompletableFuture.allOf().thenComposeAsync(now -> node.send(this::check), thread))
+        var _ = Futures.started(() -> CompletableFuture.allOf().thenComposeAsync(now -> node.send(this::check), thread))
                 .whenComplete((done, failure) -> schedule());
     }
 
@@ -79,7 +77,7 @@ public final class NodeMonitor {
         Duration limit = Collections.max(List.of(TIME_LIMIT, shared.rules().nodeDeadline()));
         Optional<QuorumMember> member = node.backend().feature(QuorumMember.class);
         if (node.health().isDown() || node.releases().hasMissed() || member.isEmpty()) {
-            Ownership unused = node.backend().renew(new LockRequest(PROBE, OwnerToken.random(), "", TIME_LIMIT, limit));
+            var _ = node.backend().renew(new LockRequest(PROBE, OwnerToken.random(), "", TIME_LIMIT, limit));
             node.releases().repeatMissed(limit);
         }
         if (member.isEmpty()) {

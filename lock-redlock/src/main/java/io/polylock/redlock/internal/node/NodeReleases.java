@@ -84,7 +84,7 @@ public final class NodeReleases {
     /** Releases a lock now, or when the node is no longer down. */
     public void releaseInBackground(LockRequest request) {
         if (!node.health().isDown()) {
-            var unused = repeatIfMissed(request, release(request));
+            var _ = repeatIfMissed(request, release(request));
         } else if (!neverJoined.remove(request.owner())) {
             remember(new Missed(request, clock.nanoTime()));
         }
@@ -115,7 +115,7 @@ public final class NodeReleases {
     void repeatMissed(Duration answerWithin) {
         for (Missed each : List.copyOf(missed.values())) {
             if (missed.remove(each.request.owner(), each)) {
-                var unused = repeatIfMissed(each, release(each.request.withAnswerWithin(answerWithin)));
+                var _ = repeatIfMissed(each, release(each.request.withAnswerWithin(answerWithin)));
             }
         }
     }

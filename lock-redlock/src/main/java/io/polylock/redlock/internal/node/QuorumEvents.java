@@ -50,7 +50,7 @@ public final class QuorumEvents {
     }
 
     private WarningLog outagesOf(String node) {
-        return outages.computeIfAbsent(node, absent -> new WarningLog(node, clock, workers, executor));
+        return outages.computeIfAbsent(node, _ -> new WarningLog(node, clock, workers, executor));
     }
 
     void refuses(String node, String why) {
@@ -104,7 +104,7 @@ public final class QuorumEvents {
             log.run();
             BestEffort.isolate(Level.WARNING, "a listener of a quorum failed", () -> event.accept(listener));
         };
-        var unused = Futures.started(() -> CompletableFuture.runAsync(report, executor))
+        var _ = Futures.started(() -> CompletableFuture.runAsync(report, executor))
                 .whenComplete((done, refusal) -> {
                     if (refusal != null && !(refusal instanceof RejectedExecutionException)) {
                         log.run();

@@ -103,7 +103,7 @@ public final class Round<T> {
             synchronized (this) {
                 answers.requests().put(node, request);
             }
-            var unused = request.whenComplete((answer, failure) -> {
+            var _ = request.whenComplete((answer, failure) -> {
                 record(node, answer, failure);
                 nextStep().run();
             });

@@ -58,7 +58,7 @@ final class QuorumSubscription implements Subscription {
     /** Subscribes to one node. The subscription ends with this one, or at once if this one was closed in the meantime. */
     Subscription subscribe(QuorumNode node, LockName name, Duration within) {
         Subscription subscription = node.feature(ReleaseSignals.class).watch(name, listenerFor(node), within);
-        var unused = closed.thenRun(subscription::close);
+        var _ = closed.thenRun(subscription::close);
         return subscription;
     }
 

@@ -74,7 +74,7 @@ public final class RunSummary implements BeforeAllCallback, TestWatcher, AfterAl
 
     private static void add(Map<String, Set<String>> groups, String group, ExtensionContext test) {
         ruleOf(test)
-                .ifPresent(rule -> groups.computeIfAbsent(group, unused -> new TreeSet<>(RuleId.ORDER))
+                .ifPresent(rule -> groups.computeIfAbsent(group, _ -> new TreeSet<>(RuleId.ORDER))
                         .add(rule));
     }
 

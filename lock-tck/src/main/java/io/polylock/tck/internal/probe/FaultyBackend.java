@@ -452,7 +452,7 @@ public final class FaultyBackend implements LockBackend {
         private <T> T await(CompletionStage<T> stage) {
             CompletableFuture<T> answer = stage.toCompletableFuture();
             LockClock.Pause pause = time.clock().newPause();
-            Future<T> unused = answer.whenComplete((result, failure) -> pause.wake());
+            Future<T> _ = answer.whenComplete((result, failure) -> pause.wake());
             try {
                 pause.await(TestTime.LONG_TTL);
                 if (!answer.isDone()) {

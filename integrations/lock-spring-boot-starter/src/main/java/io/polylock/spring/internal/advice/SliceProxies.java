@@ -38,7 +38,7 @@ public final class SliceProxies implements SmartInstantiationAwareBeanPostProces
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        var unused = determineBeanType(bean.getClass(), name);
+        var _ = determineBeanType(bean.getClass(), name);
         return bean;
     }
 }

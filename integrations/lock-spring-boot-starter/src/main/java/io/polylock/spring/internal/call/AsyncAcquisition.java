@@ -41,7 +41,7 @@ public final class AsyncAcquisition {
     }
 
     private void continueAfter(CompletableFuture<?> step) {
-        var unused = step.thenRun(this::acquireNext).exceptionally(failure -> {
+        var _ = step.thenRun(this::acquireNext).exceptionally(failure -> {
             fail((CompletionException) failure);
             return null;
         });
@@ -51,7 +51,7 @@ public final class AsyncAcquisition {
         if (names.hasNext() && !result.isDone()) {
             CompletableFuture<Lease> next =
                     call.configure(call.manager().lock(names.next())).acquireAsync(wait.remaining());
-            var unused = result.whenComplete((locks, failure) -> next.cancel(false));
+            var _ = result.whenComplete((locks, failure) -> next.cancel(false));
             continueAfter(next.thenAccept(leases::add));
         } else if (result.complete(Optional.of(new HeldLocks(call, leases, this::release)))) {
             wait.acquired();

@@ -30,7 +30,7 @@ final class CacheWrites {
             }
         });
         PENDING.add(end);
-        var unused = end.thenRun(() -> PENDING.remove(end));
+        var _ = end.thenRun(() -> PENDING.remove(end));
         // A later read or immediate eviction of the method would overtake the write. Background writes imply Reactor.
         if (ThreadLeases.holdsLocks() && !needCurrentThread() && !Schedulers.isInNonBlockingThread()) {
             end.join();

@@ -75,7 +75,7 @@ public final class HeldLocks {
      */
     public static List<HeldLocks> joinedBy(LockedCall call, List<HeldLocks> held) {
         List<HeldLocks> joined = held.stream()
-                .filter(locks -> locks.manager == call.manager()
+                .filter(locks -> locks.manager.equals(call.manager())
                         && locks.leasesOf(call.names()).findAny().isPresent())
                 .toList();
         joined.forEach(
@@ -198,7 +198,7 @@ public final class HeldLocks {
         if (isWorkDone() && !CacheWrites.needCurrentThread()) {
             releaseNow();
         } else {
-            var unused = releaseAfterWork(); // The manager logs a loss.
+            var _ = releaseAfterWork(); // The manager logs a loss.
         }
     }
 

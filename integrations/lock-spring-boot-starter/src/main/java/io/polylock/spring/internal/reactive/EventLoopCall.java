@@ -41,7 +41,7 @@ public final class EventLoopCall {
                 .copy();
         var unusedStart =
                 acquisition.whenCompleteAsync((locks, failure) -> onWorker.complete(null), new ReactorWorker(call));
-        var unused = result.whenComplete((value, failure) -> acquisition.complete(Optional.empty()));
+        var _ = result.whenComplete((value, failure) -> acquisition.complete(Optional.empty()));
         return result;
     }
 

@@ -98,7 +98,7 @@ public final class ReactiveCall {
                 reactiveCall.stopWaiting();
                 reactiveCall.work.abandon();
             });
-            var unused = reactiveCall
+            var _ = reactiveCall
                     .run()
                     .singleOrEmpty()
                     .doFinally(signal -> reactiveCall.delivered.complete(null))

@@ -35,7 +35,7 @@ final class ReactorWorker implements Scheduler, Executor {
 
     @Override
     public void execute(Runnable only) {
-        var unused = schedule(only);
+        var _ = schedule(only);
     }
 
     @Override

@@ -31,7 +31,7 @@ final class ResponseBodies {
         this.call = call;
         this.locks = locks;
         locks.forEach(several -> several.keepFor(ended, call.names()));
-        var unused = delivered.thenRun(() -> {
+        var _ = delivered.thenRun(() -> {
             if (taken.compareAndSet(false, true)) {
                 ended.complete(null);
             }
@@ -87,7 +87,7 @@ final class ResponseBodies {
             return Mono.fromRunnable(leases::requireHeld)
                     .then(body)
                     .doOnTerminate(() -> {
-                        var unused = leases.close().thenRun(() -> ended.complete(null));
+                        var _ = leases.close().thenRun(() -> ended.complete(null));
                     })
                     .contextWrite(Context.of(
                             SubscriberLeases.class, leases, CallLeases.class, CallLeases.of(locks, call.names())))

@@ -80,7 +80,7 @@ public final class JdbcStore {
     /** A declared dependency would be a cycle in an application whose migrations use the manager. */
     private static void runMigrations(BeanFactory beans) {
         try {
-            var unused = beans.getBean(Migrations.class);
+            var _ = beans.getBean(Migrations.class);
         } catch (BeanCreationException e) {
             if (!e.contains(BeanCurrentlyInCreationException.class)) {
                 throw e;

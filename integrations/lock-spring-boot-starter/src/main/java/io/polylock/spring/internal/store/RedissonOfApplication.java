@@ -35,7 +35,7 @@ public final class RedissonOfApplication {
                 create(settings(application, connections.poolSize(LockConnections.REDIS_POOL_SIZE)), connections);
         try {
             if (!application.getServiceManager().getCfg().isLazyInitialization()) {
-                var unused = copy.getCommandExecutor().getConnectionManager().getEntrySet();
+                var _ = copy.getCommandExecutor().getConnectionManager().getEntrySet();
             }
         } catch (RuntimeException e) {
             LogFactory.getLog(Locked.class).debug("The Redisson client of the locks connects at the first call", e);

@@ -106,7 +106,7 @@ final class ReopeningBackend implements LockBackend {
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
         return features.computeIfAbsent(
                         type,
-                        absent -> current.feature(type)
+                        _ -> current.feature(type)
                                 .filter(feature ->
                                         !(feature instanceof AsyncRequests async) || async.backend() == current)
                                 .map(feature -> type.isInterface() ? forwarding(type) : feature))
@@ -139,7 +139,7 @@ final class ReopeningBackend implements LockBackend {
             Object answer = sender.apply(backend, () -> request.apply(backend));
             if (answer instanceof CompletionStage<?> stage) {
                 beginUse();
-                var unused = stage.whenComplete((result, failure) -> endUse());
+                var _ = stage.whenComplete((result, failure) -> endUse());
             }
             return answer instanceof Subscription subscription ? counted(subscription) : answer;
         } finally {

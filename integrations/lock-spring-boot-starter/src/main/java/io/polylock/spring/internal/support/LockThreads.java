@@ -45,7 +45,7 @@ public final class LockThreads {
         if (!end.isDone()) {
             Future<?> deadline =
                     TIMER.schedule(() -> end.complete(null), TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
-            var unused = end.thenRun(() -> deadline.cancel(false));
+            var _ = end.thenRun(() -> deadline.cancel(false));
         }
         return end;
     }

@@ -156,7 +156,7 @@ class JdbcStoreIT {
                         LockManager manager = context.getBean(LockManager.class);
                         assertThat(Application.isFree(manager, "a")).isTrue();
                         RecordingSignalListener signals = new RecordingSignalListener();
-                        var unused = manager.feature(ReleaseSignals.class)
+                        var _ = manager.feature(ReleaseSignals.class)
                                 .orElseThrow()
                                 .watch(new LockName("a"), signals, PATIENCE);
                         try (LockManager other =

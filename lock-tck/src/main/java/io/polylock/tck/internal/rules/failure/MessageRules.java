@@ -130,10 +130,10 @@ public abstract class MessageRules extends RuleGroup {
         delayed.ifPresent(overtaken -> {
             WorkerThread<Optional<Acquisition.Granted>> rival = threads().start(() -> {
                 Optional<Acquisition.Granted> grant = grantIfAnswered(other, next);
-                Object unused = ownershipIfAnswered(() -> other.release(next));
+                Object _ = ownershipIfAnswered(() -> other.release(next));
                 return grant;
             });
-            Object unused = isBlocked(rival);
+            var _ = isBlocked(rival);
             overtaken.deliver();
             Optional<Acquisition.Granted> earlier = threads().join(rival, TestTime.TIMEOUT.multipliedBy(2));
             if (earlier.isPresent() && overtaken.result() instanceof Acquisition.Granted later) {

@@ -192,7 +192,7 @@ public abstract class StoreFaultRules extends RuleGroup {
         environment().awaitAnswer(other);
 
         time().elapse(time().renewedTtl().dividedBy(2)); // enough time for a renewal, which must not restore the lock
-        boolean unused = time().within(time().renewedTtl(), () -> !lease.isHeld()); // the renewal may be late
+        boolean _ = time().within(time().renewedTtl(), () -> !lease.isHeld()); // the renewal may be late
         LockRequest successor = acquireAsSuccessor(other, lease);
         assertLostToSuccessor(lease, losses, other, successor);
     }

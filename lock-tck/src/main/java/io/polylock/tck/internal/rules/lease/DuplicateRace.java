@@ -72,6 +72,6 @@ final class DuplicateRace {
     }
 
     private void release(LockRequest late) {
-        Object unused = RuleGroup.ownershipIfAnswered(() -> other.release(late));
+        Object _ = RuleGroup.ownershipIfAnswered(() -> other.release(late));
     }
 }

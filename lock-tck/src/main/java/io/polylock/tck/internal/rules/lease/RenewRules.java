@@ -316,7 +316,7 @@ public abstract class RenewRules extends RuleGroup {
     /** Releases the lock if the renewal may have been in time, so that the successor gets it. */
     private static void renewAndRelease(LockBackend backend, LockRequest late) {
         if (renewForLonger(backend, late).orElse(Ownership.HELD) == Ownership.HELD) {
-            Object unused = ownershipIfAnswered(() -> backend.release(late));
+            Object _ = ownershipIfAnswered(() -> backend.release(late));
         }
     }
 

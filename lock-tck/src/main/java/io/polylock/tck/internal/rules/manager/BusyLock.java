@@ -95,7 +95,7 @@ final class BusyLock implements AutoCloseable {
             return work;
         });
         futures.put(caller, call);
-        Future<Boolean> unused = call.whenComplete((result, thrown) -> {
+        Future<Boolean> _ = call.whenComplete((result, thrown) -> {
             if (closed) {
                 return;
             }
