@@ -29,19 +29,13 @@ public interface Lease extends AutoCloseable {
      * Returns the number of the permit, from 1 to that of {@link DistributedLock#withPermits}. No other holder of the lock has the
      * same number, so it can select a partition or a connection.
      */
-    default int permit() {
-        return 1;
-    }
+    int permit();
 
     /** Returns whether this lease shares its lock with other readers, or excludes all other leases. */
-    default LockMode mode() {
-        return LockMode.WRITE;
-    }
+    LockMode mode();
 
     /** Returns whether this lease excludes all others on its lock: it is neither for reading nor one of several permits. */
-    default boolean isExclusive() {
-        return mode() == LockMode.WRITE && permit() == 1;
-    }
+    boolean isExclusive();
 
     /**
      * Returns the fencing token, which is larger than the tokens of all earlier leases on this lock and {@link #permit}. A resource that
@@ -93,9 +87,7 @@ public interface Lease extends AutoCloseable {
      * @return the outcome; {@link ReleaseOutcome#UNKNOWN} also if earlier releases have delayed this one beyond the timeout of
      *     a request, and it then follows later
      */
-    default CompletableFuture<ReleaseOutcome> releaseAsync() {
-        return CompletableFuture.completedFuture(release());
-    }
+    CompletableFuture<ReleaseOutcome> releaseAsync();
 
     /**
      * Releases the lock like {@link #release}, and throws if the lease was lost before. It does not throw if the

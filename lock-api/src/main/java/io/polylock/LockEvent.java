@@ -21,23 +21,10 @@ public sealed interface LockEvent {
      * @param waited the time from the start of the call to the grant
      * @param wokenBy the reason of the request that was granted
      * @param fencingToken the fencing token of the lease; empty if the store has none
-     * @param leaseId identifies the lease among the events of this JVM: positive, or 0 if unknown
+     * @param leaseId identifies the lease among the events of this JVM
      */
     record Acquired(String lockName, Duration waited, WokenBy wokenBy, OptionalLong fencingToken, long leaseId)
-            implements LockEvent {
-
-        /**
-         * Creates an event without an identifier of the lease.
-         *
-         * @param lockName the name of the lock
-         * @param waited the time from the start of the call to the grant
-         * @param wokenBy the reason of the request that was granted
-         * @param fencingToken the fencing token of the lease; empty if the store has none
-         */
-        public Acquired(String lockName, Duration waited, WokenBy wokenBy, OptionalLong fencingToken) {
-            this(lockName, waited, wokenBy, fencingToken, 0);
-        }
-    }
+            implements LockEvent {}
 
     /**
      * A call has to wait, because another owner holds the lock or other calls are before it in the queue. Published
@@ -73,20 +60,9 @@ public sealed interface LockEvent {
      * @param margin the remaining validity just before the renewal; a value near zero means that the lease was almost
      *     lost
      * @param ttl the TTL of the lease; minus the margin, it is the time since the renewal before
-     * @param leaseId identifies the lease among the events of this JVM: positive, or 0 if unknown
+     * @param leaseId identifies the lease among the events of this JVM
      */
-    record Renewed(String lockName, Duration margin, Duration ttl, long leaseId) implements LockEvent {
-
-        /**
-         * Creates an event with a TTL of zero and without an identifier of the lease.
-         *
-         * @param lockName the name of the lock
-         * @param margin the remaining validity just before the renewal
-         */
-        public Renewed(String lockName, Duration margin) {
-            this(lockName, margin, Duration.ZERO, 0);
-        }
-    }
+    record Renewed(String lockName, Duration margin, Duration ttl, long leaseId) implements LockEvent {}
 
     /**
      * A lease was lost.
@@ -94,21 +70,9 @@ public sealed interface LockEvent {
      * @param lockName the name of the lock
      * @param cause the cause of the loss
      * @param held the time from the request that was granted to the loss
-     * @param leaseId identifies the lease among the events of this JVM: positive, or 0 if unknown
+     * @param leaseId identifies the lease among the events of this JVM
      */
-    record Lost(String lockName, LossCause cause, Duration held, long leaseId) implements LockEvent {
-
-        /**
-         * Creates an event without an identifier of the lease.
-         *
-         * @param lockName the name of the lock
-         * @param cause the cause of the loss
-         * @param held the time from the request that was granted to the loss
-         */
-        public Lost(String lockName, LossCause cause, Duration held) {
-            this(lockName, cause, held, 0);
-        }
-    }
+    record Lost(String lockName, LossCause cause, Duration held, long leaseId) implements LockEvent {}
 
     /**
      * A lease was released. Published once for each outcome: if a release with an
@@ -118,21 +82,9 @@ public sealed interface LockEvent {
      * @param lockName the name of the lock
      * @param outcome the outcome of the release
      * @param held the time from the request that was granted to the release, or to the loss if that was earlier
-     * @param leaseId identifies the lease among the events of this JVM: positive, or 0 if unknown
+     * @param leaseId identifies the lease among the events of this JVM
      */
-    record Released(String lockName, ReleaseOutcome outcome, Duration held, long leaseId) implements LockEvent {
-
-        /**
-         * Creates an event without an identifier of the lease.
-         *
-         * @param lockName the name of the lock
-         * @param outcome the outcome of the release
-         * @param held the time from the request that was granted to the release, or to the loss if that was earlier
-         */
-        public Released(String lockName, ReleaseOutcome outcome, Duration held) {
-            this(lockName, outcome, held, 0);
-        }
-    }
+    record Released(String lockName, ReleaseOutcome outcome, Duration held, long leaseId) implements LockEvent {}
 
     /**
      * The undo of a request with an unknown outcome started or ended.

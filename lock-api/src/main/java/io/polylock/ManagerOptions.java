@@ -38,7 +38,13 @@ public record ManagerOptions(
 
     /** The default options. */
     public static final ManagerOptions DEFAULTS = new ManagerOptions(
-            ProcessLabel.label(), Duration.ofSeconds(2), Duration.ofSeconds(10), LockClock.system(), List.of());
+            ProcessLabel.label(),
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(10),
+            LockClock.system(),
+            List.of(),
+            Duration.ofSeconds(30),
+            Math.clamp(Runtime.getRuntime().maxMemory() / 3 * 2 / BYTES_OF_A_WAITING_CALL, 1, Integer.MAX_VALUE));
 
     /**
      * Checks the values.
@@ -56,21 +62,6 @@ public record ManagerOptions(
             throw new IllegalArgumentException(
                     "the limit of waiting calls must be positive but was " + maxWaitingCalls);
         }
-    }
-
-    /**
-     * Creates options with the default time for the first connection, and the default limit of waiting calls.
-     *
-     * @param label identifies the process that holds a lock
-     * @param answerWithin the timeout of one request
-     * @param closeGrace the time that a closing manager waits for the release of leases
-     * @param clock the source of time and threads
-     * @param listeners receive the events of the manager
-     */
-    public ManagerOptions(
-            String label, Duration answerWithin, Duration closeGrace, LockClock clock, List<LockListener> listeners) {
-        this(label, answerWithin, closeGrace, clock, listeners, Duration.ofSeconds(30), (int)
-                Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 3 * 2 / BYTES_OF_A_WAITING_CALL));
     }
 
     /**

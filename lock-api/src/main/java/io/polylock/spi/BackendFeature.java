@@ -13,7 +13,6 @@ import java.util.Optional;
  * may throw any exception or return any answer. It must not damage stored data, and reading pages must still come to an
  * end.
  */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 public sealed interface BackendFeature
         permits Fencing,
                 Handover,
@@ -25,8 +24,7 @@ public sealed interface BackendFeature
                 QuorumMember,
                 AsyncQuorumMember,
                 ResendingClient,
-                Sharding,
-                SplitPhase {
+                Sharding {
 
     /**
      * Returns the first feature of a type from a list. Most backends implement {@link LockBackend#feature} with this

@@ -32,8 +32,8 @@ public record LockRequest(LockName name, OwnerToken owner, String label, Duratio
     }
 
     /**
-     * Returns whether the owner reads or writes. A manager sends the mode READ only to a backend that has asked for it with
-     * {@link ReadLeases#of}. The mode belongs to the {@link #owner}, and {@code equals} does not compare it.
+     * Returns whether the owner reads or writes. A manager sends the mode READ only to a backend that declares
+     * {@link ReadLeases}. The mode belongs to the {@link #owner}, and {@code equals} does not compare it.
      */
     public LockMode mode() {
         return owner.mode();

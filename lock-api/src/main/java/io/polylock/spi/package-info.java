@@ -25,7 +25,6 @@
  *
  * <p>{@link io.polylock.spi.QuorumMember},
  * {@link io.polylock.spi.AsyncQuorumMember},
- * {@link io.polylock.spi.SplitPhase},
  * {@link io.polylock.spi.Vote},
  * {@link io.polylock.spi.Memory}.
  *

@@ -3,7 +3,6 @@ package io.polylock.memory;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.engine.internal.support.AsyncSplitPhase;
 import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncQuorumMember;
@@ -50,7 +49,6 @@ public final class MemoryLockBackend implements LockBackend {
     private final Features features = new Features();
     private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
     private final Async async = new Async();
-    private final BackendFeature splitPhase = new AsyncSplitPhase(async, async, async::handOver);
     private volatile boolean closed;
 
     MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
@@ -101,7 +99,7 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return BackendFeature.find(List.of(features, readers, splitPhase, async), type);
+        return BackendFeature.find(List.of(features, readers, async), type);
     }
 
     @Override
@@ -170,10 +168,6 @@ public final class MemoryLockBackend implements LockBackend {
         @Override
         public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
             return Futures.of(() -> backend().tryAcquire(request));
-        }
-
-        CompletionStage<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
-            return Futures.of(() -> features.handOver(giver, heir));
         }
 
         @Override

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.LockBackendException;
 import io.polylock.engine.internal.DelegatingBackend;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
+import io.polylock.spi.RenewResult;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.logging.Level;
@@ -101,9 +103,21 @@ class EngineSimulationTest {
     @Test
     void findsACrowdOfReadersThatIsRenewedOneByOne() {
         LongStream seeds = LongStream.range(0, 1_000).filter(seed -> Crowd.loadOf(seed) == Crowd.Load.MANY_LEASES);
-        UnaryOperator<LockBackend> separatesReaders = backend -> new DelegatingBackend(backend) {};
-        assertThat(firstViolation(seeds, separatesReaders).orElse("no violation"))
+        assertThat(firstViolation(seeds, EngineSimulationTest::renewingReadersSingly)
+                        .orElse("no violation"))
                 .contains("a crowd loses its read lease");
+    }
+
+    private static LockBackend renewingReadersSingly(LockBackend backend) {
+        BatchRenewal batches = backend.feature(BatchRenewal.class).orElseThrow();
+        return DelegatingBackend.withFeature(
+                backend,
+                BatchRenewal.class,
+                requests -> requests.getFirst().isRead()
+                        ? requests.stream()
+                                .<RenewResult>map(request -> new RenewResult.Answered(backend.renew(request)))
+                                .toList()
+                        : batches.renewAll(requests));
     }
 
     private static void assertFinds(String violation, UnaryOperator<LockBackend> wrongBackend) {

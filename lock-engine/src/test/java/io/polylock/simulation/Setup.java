@@ -28,7 +28,6 @@ import java.util.stream.Stream;
  */
 record Setup(
         List<Class<? extends BackendFeature>> features,
-        Readers readers,
         Crowd.Load load,
         int managers,
         int callersPerManager,
@@ -42,12 +41,6 @@ record Setup(
         List<String> locks,
         int permits,
         List<LockOptions> terms) {
-
-    /** How a backend with {@link ReadLeases} serves them. */
-    enum Readers {
-        BY_MODE,
-        SEPARATE
-    }
 
     static final Duration LONGEST_TTL = Duration.ofMinutes(10);
 
@@ -76,7 +69,6 @@ record Setup(
                         .filter(feature ->
                                 some.contains(feature) || (hasCrowd && FEATURES_FOR_A_CROWD.contains(feature)))
                         .toList(),
-                dice.oneIn(4) && !hasCrowd ? Readers.SEPARATE : Readers.BY_MODE,
                 load,
                 dice.between(1, 3),
                 dice.between(1, 4),
@@ -96,7 +88,6 @@ record Setup(
     static Setup ofRush(int managers, List<Class<? extends BackendFeature>> missing, Fault... faults) {
         return new Setup(
                 FEATURES.stream().filter(feature -> !missing.contains(feature)).toList(),
-                Readers.BY_MODE,
                 Crowd.Load.BUSY_LOCK,
                 managers,
                 0,
@@ -147,7 +138,7 @@ record Setup(
     @Override
     public String toString() {
         return managers + " managers with " + callersPerManager + " callers each, features "
-                + features.stream().map(Class::getSimpleName).toList() + ", load " + load + ", readers " + readers
+                + features.stream().map(Class::getSimpleName).toList() + ", load " + load
                 + ", faults " + faults + ", timeout "
                 + answerWithin + ", close grace " + closeGrace + ", " + permits + " permits";
     }

@@ -2,7 +2,6 @@
 package io.polylock.simulation;
 
 import io.polylock.Lease;
-import io.polylock.LockMode;
 import io.polylock.LossCause;
 import io.polylock.engine.internal.lease.LeaseHandle;
 import io.polylock.spi.Acquisition;
@@ -44,10 +43,7 @@ final class SimulatedBackend implements LockBackend {
         this.requests = requests;
         this.clock = clock;
         this.signals = new SimulatedSignals(link, requests);
-        ReadLeases separate = new SeparateReaders();
-        ReadLeases readers = world.setup.readers() == Setup.Readers.SEPARATE
-                ? separate
-                : ReadLeases.of(this, separate::holdBackReaders);
+        ReadLeases readers = ReadLeases.of(this, request -> link.send(requests.holdBack(request)));
         this.features = List.of(new Async(), readers, new OtherFeatures(), signals);
     }
 
@@ -86,11 +82,11 @@ final class SimulatedBackend implements LockBackend {
     }
 
     private LockRequest checked(LockRequest request) {
-        if (request.isRead() && world.setup.readers() == Setup.Readers.SEPARATE) {
+        if (request.isRead() && !world.setup.has(ReadLeases.class)) {
             world.fail(
                     request.name().value(),
                     world.now(),
-                    "safety: a backend that ignores the mode got the request of a reader");
+                    "safety: a backend without read leases got the request of a reader");
         }
         return request;
     }
@@ -127,28 +123,6 @@ final class SimulatedBackend implements LockBackend {
         @Override
         public CompletionStage<Ownership> release(LockRequest request) {
             return link.sendAsync(requests.release(checked(request)));
-        }
-    }
-
-    private final class SeparateReaders implements ReadLeases {
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            return link.send(requests.acquire(request.withMode(LockMode.READ)));
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            return renewed(request, link.send(requests.renew(request.withMode(LockMode.READ))));
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            return link.send(requests.release(request.withMode(LockMode.READ)));
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            link.send(requests.holdBack(request));
         }
     }
 

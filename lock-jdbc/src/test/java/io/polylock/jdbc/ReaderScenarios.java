@@ -9,6 +9,7 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.LockBackendException.Outcome;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BatchRenewal;
@@ -19,7 +20,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,8 +40,8 @@ public record ReaderScenarios(LockBackend backend, String name) {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
-    public ReadLeases readers() {
-        return backend.feature(ReadLeases.class).orElseThrow();
+    public Readers readers() {
+        return new Readers(backend);
     }
 
     /** A request for an hour with a new owner token. */
@@ -59,31 +59,31 @@ public record ReaderScenarios(LockBackend backend, String name) {
         LockRequest first = request();
         LockRequest second = request().withTtl(MINUTE);
         LockRequest writer = request();
-        long group = token(readers().tryAcquireRead(first));
-        assertThat(token(readers().tryAcquireRead(second))).isEqualTo(group);
+        long group = token(readers().tryAcquire(first));
+        assertThat(token(readers().tryAcquire(second))).isEqualTo(group);
         assertThat(label()).isEqualTo("readers (2)");
         assertThat(contended(backend.tryAcquire(writer)).freeIn()).isEmpty();
 
         readers().holdBackReaders(writer.withTtl(MINUTE.multipliedBy(10)));
         readers().holdBackReaders(writer.withTtl(MINUTE));
         assertRefusedFor(MINUTE.multipliedBy(10));
-        assertThat(token(readers().tryAcquireRead(second))).isEqualTo(group);
-        assertThat(readers().renewRead(first.withTtl(MINUTE))).isEqualTo(Ownership.HELD);
+        assertThat(token(readers().tryAcquire(second))).isEqualTo(group);
+        assertThat(readers().renew(first.withTtl(MINUTE))).isEqualTo(Ownership.HELD);
         assertNearly(holder().flatMap(Holder::remaining), HOUR);
         assertThat(List.of(
-                        readers().renewRead(writer),
-                        readers().releaseRead(writer),
+                        readers().renew(writer),
+                        readers().release(writer),
                         backend.renew(first),
                         backend.release(first)))
                 .containsOnly(Ownership.OTHER_OWNER);
 
-        assertThat(readers().releaseRead(first)).isEqualTo(Ownership.HELD);
+        assertThat(readers().release(first)).isEqualTo(Ownership.HELD);
         assertNearly(holder().flatMap(Holder::remaining), MINUTE);
         assertThat(List.of(
-                        readers().releaseRead(first),
-                        readers().releaseRead(second),
-                        readers().releaseRead(second),
-                        readers().renewRead(second)))
+                        readers().release(first),
+                        readers().release(second),
+                        readers().release(second),
+                        readers().renew(second)))
                 .containsExactly(Ownership.OTHER_OWNER, Ownership.HELD, Ownership.ABSENT, Ownership.ABSENT);
         assertRefusedFor(MINUTE.multipliedBy(10));
 
@@ -91,13 +91,12 @@ public record ReaderScenarios(LockBackend backend, String name) {
         assertThat(exclusive).isGreaterThan(group);
         readers().holdBackReaders(writer);
         assertRefusedFor(HOUR);
-        assertThat(List.of(readers().renewRead(writer), readers().releaseRead(writer)))
-                .containsOnly(Ownership.OTHER_OWNER);
+        assertThat(List.of(readers().renew(writer), readers().release(writer))).containsOnly(Ownership.OTHER_OWNER);
         assertThat(backend.release(writer)).isEqualTo(Ownership.HELD);
-        assertThat(token(readers().tryAcquireRead(first))).isGreaterThan(exclusive);
+        assertThat(token(readers().tryAcquire(first))).isGreaterThan(exclusive);
         assertThat(inspection().revoke(first.name(), PATIENCE).flatMap(Holder::label))
                 .contains("readers (1)");
-        assertThat(readers().renewRead(first)).isEqualTo(Ownership.ABSENT);
+        assertThat(readers().renew(first)).isEqualTo(Ownership.ABSENT);
     }
 
     /** The first request follows a release by this client, and the asynchronous ones share statements. */
@@ -107,7 +106,7 @@ public record ReaderScenarios(LockBackend backend, String name) {
         assertThat(exclusiveAnswers()).allSatisfy(time -> assertNearly(time, HOUR));
         backend.release(earlier);
         LockRequest reader = request();
-        token(readers().tryAcquireRead(reader));
+        token(readers().tryAcquire(reader));
 
         assertThat(exclusiveAnswers()).containsOnly(Optional.empty());
 
@@ -118,15 +117,15 @@ public record ReaderScenarios(LockBackend backend, String name) {
         assertThat(backend.feature(BatchRenewal.class).orElseThrow().renewAll(List.of(reader)))
                 .containsExactly(new RenewResult.Answered(Ownership.OTHER_OWNER));
         assertThat(async().release(reader).toCompletableFuture().join()).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(readers().releaseRead(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers().release(reader)).isEqualTo(Ownership.HELD);
     }
 
     /** Fills a group that has room for six more readers from two clients at once. */
     public void concurrentReadersFillTheGroupExactly(LockBackend otherClient) {
-        List<ReadLeases> clients = List.of(readers(), new ReaderScenarios(otherClient, name).readers());
+        List<Readers> clients = List.of(readers(), new ReaderScenarios(otherClient, name).readers());
         List<LockRequest> requests = Stream.generate(this::request).limit(40).toList();
         List<Acquisition> answers = IntStream.range(0, requests.size())
-                .mapToObj(i -> onThread(() -> clients.get(i % 2).tryAcquireRead(requests.get(i))))
+                .mapToObj(i -> onThread(() -> clients.get(i % 2).tryAcquire(requests.get(i))))
                 .toList()
                 .stream()
                 .map(CompletableFuture::join)
@@ -138,10 +137,10 @@ public record ReaderScenarios(LockBackend backend, String name) {
 
         assertThat(members).hasSize(6);
         assertThat(label()).isEqualTo("readers (256)");
-        assertThat(contended(readers().tryAcquireRead(request())).freeIn()).contains(Duration.ofMillis(100));
-        members.forEach(member -> token(readers().tryAcquireRead(member)));
-        assertThat(readers().releaseRead(members.get(0))).isEqualTo(Ownership.HELD);
-        token(readers().tryAcquireRead(request()));
+        assertThat(contended(readers().tryAcquire(request())).freeIn()).contains(Duration.ofMillis(100));
+        members.forEach(member -> token(readers().tryAcquire(member)));
+        assertThat(readers().release(members.get(0))).isEqualTo(Ownership.HELD);
+        token(readers().tryAcquire(request()));
         assertThat(inspection().list(Optional.empty(), 10, PATIENCE).holders())
                 .map(Holder::label)
                 .containsExactly(Optional.of("readers (256)"));
@@ -156,12 +155,12 @@ public record ReaderScenarios(LockBackend backend, String name) {
             Runnable writerBegins, LongSupplier waitingStatements, Runnable commit) {
         LockRequest first = request();
         LockRequest second = request();
-        token(readers().tryAcquireRead(first));
-        token(readers().tryAcquireRead(second));
+        token(readers().tryAcquire(first));
+        token(readers().tryAcquire(second));
         writerBegins.run();
-        CompletableFuture<Ownership> renewal = onThread(() -> readers().renewRead(first));
-        CompletableFuture<Ownership> release = onThread(() -> readers().releaseRead(second));
-        CompletableFuture<Acquisition> acquire = onThread(() -> readers().tryAcquireRead(request()));
+        CompletableFuture<Ownership> renewal = onThread(() -> readers().renew(first));
+        CompletableFuture<Ownership> release = onThread(() -> readers().release(second));
+        CompletableFuture<Acquisition> acquire = onThread(() -> readers().tryAcquire(request()));
         until(PATIENCE, () -> waitingStatements.getAsLong() == 3);
 
         commit.run();
@@ -175,12 +174,12 @@ public record ReaderScenarios(LockBackend backend, String name) {
     public void aLockedRowLeavesThePoolToOtherLocks(
             Runnable lockRow, LongSupplier waitingStatements, Runnable unlockRow) {
         LockRequest member = request();
-        token(readers().tryAcquireRead(member));
+        token(readers().tryAcquire(member));
         lockRow.run();
         List<CompletableFuture<?>> answers = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            answers.add(onThread(() -> token(readers().tryAcquireRead(request()))));
-            answers.add(onThread(() -> readers().renewRead(member)));
+            answers.add(onThread(() -> token(readers().tryAcquire(request()))));
+            answers.add(onThread(() -> readers().renew(member)));
         }
         until(PATIENCE, () -> waitingStatements.getAsLong() >= 4);
 
@@ -196,12 +195,12 @@ public record ReaderScenarios(LockBackend backend, String name) {
     /** The first release is applied, and its answer is lost. */
     public void aRepeatedReleaseEndsTheLockWithTheOtherReader(Runnable cutNextReply) {
         LockRequest leaving = request();
-        token(readers().tryAcquireRead(leaving));
-        token(readers().tryAcquireRead(request().withTtl(MINUTE)));
+        token(readers().tryAcquire(leaving));
+        token(readers().tryAcquire(request().withTtl(MINUTE)));
         cutNextReply.run();
-        assertThat(failure(() -> readers().releaseRead(leaving)).outcome()).isEqualTo(Outcome.UNKNOWN);
+        assertThat(failure(() -> readers().release(leaving)).outcome()).isEqualTo(Outcome.UNKNOWN);
 
-        assertThat(readers().releaseRead(leaving)).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(readers().release(leaving)).isEqualTo(Ownership.OTHER_OWNER);
 
         assertThat(label()).isEqualTo("readers (1)");
         assertNearly(holder().flatMap(Holder::remaining), MINUTE);
@@ -210,15 +209,15 @@ public record ReaderScenarios(LockBackend backend, String name) {
     /** The lock must have no row at first. */
     public void theCleanupKeepsAGroupAndItsMark() {
         LockRequest reader = request();
-        token(readers().tryAcquireRead(reader));
+        token(readers().tryAcquire(reader));
         assertThat(Internals.deleteIdleRows((JdbcLockBackend) backend, Duration.ZERO))
                 .isZero();
-        readers().releaseRead(reader);
+        readers().release(reader);
         assertThat(Internals.deleteIdleRows((JdbcLockBackend) backend, Duration.ZERO))
                 .isEqualTo(1);
-        token(readers().tryAcquireRead(reader));
+        token(readers().tryAcquire(reader));
         readers().holdBackReaders(request());
-        readers().releaseRead(reader);
+        readers().release(reader);
 
         assertThat(Internals.deleteIdleRows((JdbcLockBackend) backend, Duration.ZERO))
                 .isZero();
@@ -243,7 +242,7 @@ public record ReaderScenarios(LockBackend backend, String name) {
     }
 
     private void assertRefusedFor(Duration time) {
-        assertNearly(contended(readers().tryAcquireRead(request())).freeIn(), time);
+        assertNearly(contended(readers().tryAcquire(request())).freeIn(), time);
     }
 
     private static void assertNearly(Optional<Duration> actual, Duration expected) {

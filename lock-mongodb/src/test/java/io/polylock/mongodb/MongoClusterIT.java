@@ -11,6 +11,7 @@ import com.mongodb.client.MongoClients;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.MongoCluster;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
@@ -18,7 +19,6 @@ import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -70,7 +70,7 @@ class MongoClusterIT {
         token(right.tryAcquire(held));
 
         contended(ahead.tryAcquire(request("held")));
-        contended(readers(ahead).tryAcquireRead(request("held")));
+        contended(readers(ahead).tryAcquire(request("held")));
         assertThat(inspection(ahead).inspect(held.name(), PATIENCE)).isPresent();
         assertThat(ahead.renew(held)).isEqualTo(Ownership.HELD);
         assertThat(contended(right.tryAcquire(request("held"))).freeIn().orElseThrow())
@@ -82,10 +82,10 @@ class MongoClusterIT {
     @Test
     void readLeaseDoesNotEndByTheClockOfARouter() {
         LockRequest reader = request("read");
-        token(readers(right).tryAcquireRead(reader));
+        token(readers(right).tryAcquire(reader));
 
         contended(ahead.tryAcquire(request("read")));
-        assertThat(readers(ahead).renewRead(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers(ahead).renew(reader)).isEqualTo(Ownership.HELD);
         assertThat(inspection(ahead).revoke(reader.name(), PATIENCE)).isPresent();
     }
 
@@ -160,8 +160,8 @@ class MongoClusterIT {
         return backend.feature(AsyncRequests.class).orElseThrow();
     }
 
-    private static ReadLeases readers(LockBackend backend) {
-        return backend.feature(ReadLeases.class).orElseThrow();
+    private static Readers readers(LockBackend backend) {
+        return new Readers(backend);
     }
 
     private static Inspection inspection(LockBackend backend) {

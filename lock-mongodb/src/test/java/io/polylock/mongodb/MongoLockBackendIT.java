@@ -14,6 +14,7 @@ import io.polylock.LockManager;
 import io.polylock.servers.LogCapture;
 import io.polylock.servers.MongoServer;
 import io.polylock.servers.testing.Eventually;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Acquisition;
@@ -28,7 +29,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
@@ -218,12 +218,12 @@ class MongoLockBackendIT {
 
     @Test
     void readersShareABatchOfReleases() {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         List<LockRequest> members = List.of(request("a"), request("a"));
-        members.forEach(member -> token(readers.tryAcquireRead(member)));
+        members.forEach(member -> token(readers.tryAcquire(member)));
 
         var answers = inBatches(
-                readers::releaseRead,
+                readers::release,
                 List.of(members.get(0), request("a"), members.get(1)),
                 "find",
                 "blockConnection: false");

@@ -8,12 +8,12 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.MongoServer;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.AfterAll;
@@ -36,7 +36,7 @@ class MongoStoredFormatIT {
 
     private final Mongo mongo = new Mongo(SERVER, "");
     private final MongoLockBackend backend = MongoLockBackend.of(mongo.database());
-    private final ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+    private final Readers readers = new Readers(backend);
     private final StoredFormatScenario scenario = new StoredFormatScenario(backend, "orders");
 
     @AfterEach
@@ -109,7 +109,7 @@ class MongoStoredFormatIT {
     void groupOfReadersHasTheFormat() {
         insert("{" + FUTURE + ", owner: 'x', label: '', expires: new Date(0)}");
 
-        token(readers.tryAcquireRead(REQUEST));
+        token(readers.tryAcquire(REQUEST));
 
         String end = "expires: new Date(" + expires() + ")";
         assertStored("{" + FUTURE.replace("00')", "01')") + ", owner: '" + OWNER + "', label: '', signal: 1, " + end
@@ -123,9 +123,8 @@ class MongoStoredFormatIT {
                 + ", heldBackUntil: new Date(4102444800000), readers: [{owner: '" + OWNER + "', " + end + "}]}");
         LockRequest other = new LockRequest(REQUEST.name(), OwnerToken.random(), "", HOUR, REQUEST.answerWithin());
 
-        assertThat(readers.renewRead(REQUEST)).isEqualTo(Ownership.HELD);
-        assertThat(contended(readers.tryAcquireRead(other)).freeIn().orElseThrow())
-                .isGreaterThan(HOUR);
+        assertThat(readers.renew(REQUEST)).isEqualTo(Ownership.HELD);
+        assertThat(contended(readers.tryAcquire(other)).freeIn().orElseThrow()).isGreaterThan(HOUR);
     }
 
     private void hold(String token) {

@@ -6,12 +6,12 @@ import static io.polylock.servers.testing.TestRequests.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.servers.MongoServer;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.List;
@@ -113,9 +113,9 @@ class MongoTurnsIT {
     @Test
     void aReaderThatJoinsAGroupLeavesTheList() {
         holder.release(held);
-        token(waiters.get(0).feature(ReadLeases.class).orElseThrow().tryAcquireRead(request()));
+        token(new Readers(waiters.get(0)).tryAcquire(request()));
 
-        token(waiters.get(2).feature(ReadLeases.class).orElseThrow().tryAcquireRead(request()));
+        token(new Readers(waiters.get(2)).tryAcquire(request()));
 
         assertThat(stored("waiters")).containsExactly(ids.get(1));
     }

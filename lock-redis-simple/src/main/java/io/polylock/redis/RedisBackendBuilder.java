@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
-import io.polylock.engine.internal.support.AsyncSplitPhase;
 import io.polylock.redis.internal.cluster.ClientSlots;
 import io.polylock.redis.internal.cluster.ClusterInspection;
 import io.polylock.redis.internal.cluster.ClusterScriptExecutor;
@@ -163,8 +162,7 @@ record RedisBackendBuilder(
             features.add(requests);
             features.add(operations.batchRenewal(async, closable, () -> deployment == DeploymentMode.CLUSTER));
             if (deployment == DeploymentMode.SINGLE_SERVER) {
-                RedisAsyncQuorumMember member = new RedisAsyncQuorumMember(requests);
-                features.addAll(List.of(member, new AsyncSplitPhase(requests, member, requests::handOver)));
+                features.add(new RedisAsyncQuorumMember(requests));
             }
         } else {
             features.add(new GuardedResending());

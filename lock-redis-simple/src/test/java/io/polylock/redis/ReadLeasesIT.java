@@ -17,6 +17,7 @@ import io.polylock.redis.internal.script.RedisKeys;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Acquisition;
@@ -28,7 +29,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.Vote;
 import java.time.Duration;
 import java.util.Collections;
@@ -55,7 +55,7 @@ class ReadLeasesIT {
     private static RedisServer server;
     private static RedisClient redis;
     private static LockBackend backend;
-    private static ReadLeases readers;
+    private static Readers readers;
     private static Inspection inspection;
 
     private final String name = UUID.randomUUID().toString();
@@ -66,7 +66,7 @@ class ReadLeasesIT {
         server = RedisServer.start();
         redis = JedisClients.pooled(server);
         backend = open(server.url());
-        readers = backend.feature(ReadLeases.class).orElseThrow();
+        readers = new Readers(backend);
         inspection = backend.feature(Inspection.class).orElseThrow();
         granted(backend, fresh("connected"));
     }
@@ -90,7 +90,7 @@ class ReadLeasesIT {
 
             read.acquire(LIMIT).close();
             write.acquire(LIMIT).close();
-            token(readers.tryAcquireRead(request()));
+            token(readers.tryAcquire(request()));
             read.acquire(LIMIT).close();
 
             assertThat(proxy.requests()).isEqualTo(Collections.nCopies(6, "EVALSHA"));
@@ -114,7 +114,7 @@ class ReadLeasesIT {
 
     @Test
     void inspectionCountsReadersWithoutTheClock() {
-        token(readers.tryAcquireRead(request()));
+        token(readers.tryAcquire(request()));
         try (LockBackend monitor = openWith(AclRules.withoutSignals().stream()
                 .filter(rule -> !rule.equals("+time"))
                 .toList())) {
@@ -131,8 +131,7 @@ class ReadLeasesIT {
         try (LockBackend restricted = openWith(AclRules.withoutSignals().stream()
                 .filter(rule -> !rule.equals(missing))
                 .toList())) {
-            LockBackendException refusal = failure(
-                    () -> restricted.feature(ReadLeases.class).orElseThrow().tryAcquireRead(request()));
+            LockBackendException refusal = failure(() -> new Readers(restricted).tryAcquire(request()));
 
             assertThat(refusal).hasMessageContaining("a permission that locks need: " + missing);
             assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
@@ -155,9 +154,9 @@ class ReadLeasesIT {
             LockRequest reader = request();
 
             for (Runnable change : List.<Runnable>of(
-                    () -> token(readers.tryAcquireRead(reader)),
-                    () -> readers.releaseRead(reader),
-                    () -> token(readers.tryAcquireRead(reader)),
+                    () -> token(readers.tryAcquire(reader)),
+                    () -> readers.release(reader),
+                    () -> token(readers.tryAcquire(reader)),
                     () -> inspection.revoke(reader.name(), LIMIT))) {
                 change.run();
 
@@ -173,36 +172,36 @@ class ReadLeasesIT {
     void aGroupRefusesTheVoteOfAQuorumAndTheOtherWayRound() {
         QuorumMember node = backend.feature(QuorumMember.class).orElseThrow();
         LockRequest reader = request();
-        token(readers.tryAcquireRead(reader));
+        token(readers.tryAcquire(reader));
 
         assertThat(node.join(request(), Optional.empty())).isInstanceOf(Acquisition.Contended.class);
         assertThat(node.join(request(), Optional.of(reader.owner()))).isInstanceOf(Acquisition.Contended.class);
 
-        assertThat(readers.releaseRead(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(reader)).isEqualTo(Ownership.HELD);
         assertThat(node.join(request(), Optional.empty())).isInstanceOf(Vote.Joined.class);
-        contended(readers.tryAcquireRead(reader));
+        contended(readers.tryAcquire(reader));
     }
 
     @Test
     void aForeignTextThatResemblesAGroupIsNoGroup() {
         redis.set(key, "somebody shared this", SetParams.setParams().px(60_000));
 
-        assertThat(contended(readers.tryAcquireRead(request())).freeIn()).isPresent();
+        assertThat(contended(readers.tryAcquire(request())).freeIn()).isPresent();
         assertThat(contended(backend.tryAcquire(request())).freeIn()).isPresent();
         assertThat(redis.get(key)).isEqualTo("somebody shared this");
     }
 
     private void assertReadsAndHoldsBack(LockBackend client) {
-        ReadLeases feature = client.feature(ReadLeases.class).orElseThrow();
+        Readers feature = new Readers(client);
         List<LockRequest> members = List.of(request(), request());
-        members.forEach(member -> token(feature.tryAcquireRead(member)));
+        members.forEach(member -> token(feature.tryAcquire(member)));
 
         assertThat(contended(client.tryAcquire(request())).freeIn()).isEmpty();
         feature.holdBackReaders(request());
-        contended(feature.tryAcquireRead(request()));
+        contended(feature.tryAcquire(request()));
 
-        assertThat(members).map(feature::renewRead).containsOnly(Ownership.HELD);
-        assertThat(members).map(feature::releaseRead).containsOnly(Ownership.HELD);
+        assertThat(members).map(feature::renew).containsOnly(Ownership.HELD);
+        assertThat(members).map(feature::release).containsOnly(Ownership.HELD);
         token(client.tryAcquire(request()));
     }
 

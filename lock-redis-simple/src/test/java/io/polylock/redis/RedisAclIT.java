@@ -22,7 +22,6 @@ import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.SplitPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +40,6 @@ import redis.clients.jedis.RedisClient;
 
 /** The ACL rules that docs/backends/redis.md lists are sufficient, and each of them is necessary. */
 @Tag("gate")
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class RedisAclIT {
 
     private static final String NAME = "orders/42";
@@ -101,7 +99,7 @@ class RedisAclIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"blocking", "split-phase", "asynchronous"})
+    @ValueSource(strings = {"blocking", "asynchronous"})
     void releasesWithoutThePermissionToPublishAndLogsItOnce(String way) {
         List<String> rules = new ArrayList<>(AclRules.all());
         rules.remove("+publish");
@@ -126,14 +124,9 @@ class RedisAclIT {
     }
 
     private static Ownership release(String way, LockBackend backend, LockRequest held) {
-        return switch (way) {
-            case "blocking" -> backend.release(held);
-            case "split-phase" ->
-                backend.feature(SplitPhase.class)
-                        .flatMap(requests -> requests.release(held).answer(HastyRequests.ANSWER_WITHIN))
-                        .orElseThrow();
-            default -> Stages.answer(Stages.of(backend).release(held));
-        };
+        return way.equals("blocking")
+                ? backend.release(held)
+                : Stages.answer(Stages.of(backend).release(held));
     }
 
     /** Uses all operations as a user with these rules. Returns the refusals in the ACL log of the server. */

@@ -26,6 +26,7 @@ import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.SlotMigration;
 import io.polylock.servers.testing.HastyRequests;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Deadline;
@@ -36,7 +37,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.ResendingClient;
@@ -355,19 +355,19 @@ class RedisClusterIT {
 
     @Test
     void readersJoinRenewAndLeaveWhileTheirSlotMoves() {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         LockRequest first = fresh(NAME);
         LockRequest second = fresh(NAME);
-        long token = token(readers.tryAcquireRead(first));
+        long token = token(readers.tryAcquire(first));
 
         SlotMigration migration = cluster.beginMigration(KEY);
-        assertThat(token(readers.tryAcquireRead(second))).isEqualTo(token);
+        assertThat(token(readers.tryAcquire(second))).isEqualTo(token);
         migration.moveKeys();
-        assertThat(readers.renewRead(first)).isEqualTo(Ownership.HELD);
+        assertThat(readers.renew(first)).isEqualTo(Ownership.HELD);
         readers.holdBackReaders(fresh(NAME));
-        contended(readers.tryAcquireRead(fresh(NAME)));
-        assertThat(readers.releaseRead(first)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(second)).isEqualTo(Ownership.HELD);
+        contended(readers.tryAcquire(fresh(NAME)));
+        assertThat(readers.release(first)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(second)).isEqualTo(Ownership.HELD);
 
         migration.finish();
         assertThat(token(backend.tryAcquire(fresh(NAME)))).isGreaterThan(token);
@@ -376,14 +376,14 @@ class RedisClusterIT {
     @ParameterizedTest
     @MethodSource("oddNames")
     void theKeysOfReadersAreInOneSlot(String name) {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         LockRequest reader = fresh(name);
 
-        token(readers.tryAcquireRead(reader));
+        token(readers.tryAcquire(reader));
         readers.holdBackReaders(fresh(name));
 
-        assertThat(readers.renewRead(reader)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers.renew(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(reader)).isEqualTo(Ownership.HELD);
     }
 
     @Test

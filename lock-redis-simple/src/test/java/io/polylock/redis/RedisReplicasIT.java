@@ -19,6 +19,7 @@ import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.TestRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.BatchRenewal;
@@ -27,7 +28,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.Vote;
 import java.time.Duration;
@@ -145,17 +145,17 @@ class RedisReplicasIT {
     @Test
     void replicasMustAcknowledgeTheGrantAndTheRenewalOfAReaderButNotItsRelease() {
         try (LockBackend backend = open("?replicas=1&replicasWithin=100")) {
-            ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+            Readers readers = new Readers(backend);
             LockRequest held = fresh(NAME);
-            token(answered(() -> readers.tryAcquireRead(held)));
+            token(answered(() -> readers.tryAcquire(held)));
 
             sentinels.replica().pause();
 
-            unacknowledged(() -> readers.tryAcquireRead(fresh(NAME)));
-            unacknowledged(() -> readers.renewRead(held));
+            unacknowledged(() -> readers.tryAcquire(fresh(NAME)));
+            unacknowledged(() -> readers.renew(held));
             readers.holdBackReaders(fresh(NAME));
-            TestRequests.contended(readers.tryAcquireRead(fresh(NAME)));
-            assertThat(readers.releaseRead(held)).isEqualTo(Ownership.HELD);
+            TestRequests.contended(readers.tryAcquire(fresh(NAME)));
+            assertThat(readers.release(held)).isEqualTo(Ownership.HELD);
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis;
 
+import static io.polylock.redis.Stages.answer;
 import static io.polylock.servers.testing.Eventually.until;
 import static io.polylock.servers.testing.TestRequests.failure;
 import static io.polylock.servers.testing.TestRequests.fresh;
@@ -13,14 +14,15 @@ import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.HastyRequests;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Acquisition;
+import io.polylock.spi.AsyncQuorumMember;
+import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BackendUrl;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
-import io.polylock.spi.ReadLeases;
-import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
 import io.polylock.tck.FaultProxy;
 import java.time.Duration;
@@ -46,7 +48,6 @@ import redis.clients.jedis.Jedis;
  * Requests that would wait for a connection. The backend has one connection for acquire requests. A blocking request whose reply is held
  * occupies it, so that the following ones form one batch.
  */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class SharedRoundTripsIT {
 
     private static final Duration LONG = Duration.ofSeconds(30);
@@ -62,7 +63,7 @@ class SharedRoundTripsIT {
 
     private final Jedis redis = JedisClients.single(server);
     private final LockBackend backend = open("?pool=2");
-    private final SplitPhase requests = backend.feature(SplitPhase.class).orElseThrow();
+    private final AsyncRequests requests = Stages.of(backend);
 
     @AfterEach
     void stop() {
@@ -77,13 +78,13 @@ class SharedRoundTripsIT {
     void queuedRequestsAreAllWrittenBeforeTheFirstReplyAndEachGetsItsOwn() {
         IntStream.range(0, 20).forEach(i -> redis.set("lock:" + 3 * i, "another owner"));
         CompletionStage<Acquisition> occupier = occupy();
-        List<SplitPhase.Pending<Acquisition>> queued = queue(60);
+        List<CompletionStage<Acquisition>> queued = queue(60);
         proxy.faults().holdNextReply();
 
         finish(occupier);
 
         awaitLock("59");
-        assertThat(queued.get(0).answer(Duration.ZERO)).isEmpty();
+        assertThat(queued.getFirst()).isNotDone();
         proxy.faults().letGo();
         for (int i = 0; i < queued.size(); i++) {
             assertThat(answer(queued.get(i)))
@@ -110,9 +111,9 @@ class SharedRoundTripsIT {
     @Test
     void aRequestWhoseDeadlinePassesInTheQueueIsNeverWritten() {
         CompletionStage<Acquisition> occupier = occupy();
-        SplitPhase.Pending<Acquisition> unread =
+        CompletionStage<Acquisition> unread =
                 requests.tryAcquire(fresh("unread").withAnswerWithin(Duration.ofMillis(10)));
-        SplitPhase.Pending<Acquisition> patient = acquire("patient");
+        CompletionStage<Acquisition> patient = acquire("patient");
 
         assertThat(outcome(requests.tryAcquire(fresh("hasty").withAnswerWithin(Duration.ofMillis(20)))))
                 .isEqualTo(Outcome.NOT_APPLIED);
@@ -129,8 +130,8 @@ class SharedRoundTripsIT {
         redis.set("lock:taken", "another owner");
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
-        SplitPhase.Pending<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
-        SplitPhase.Pending<Acquisition> patient = acquire("taken");
+        CompletionStage<Acquisition> hasty = requests.tryAcquire(HastyRequests.fresh("hasty"));
+        CompletionStage<Acquisition> patient = acquire("taken");
         finish(occupier);
         awaitLock("hasty");
 
@@ -143,11 +144,11 @@ class SharedRoundTripsIT {
     @Test
     void aBrokenConnectionMakesOnlyTheWrittenRequestsUnknown() {
         CompletionStage<Acquisition> occupier = occupy();
-        List<SplitPhase.Pending<Acquisition>> written = queue(5);
+        List<CompletionStage<Acquisition>> written = queue(5);
         proxy.faults().holdNextReply();
         finish(occupier);
         awaitLock("4");
-        SplitPhase.Pending<Acquisition> waiting = acquire("waiting");
+        CompletionStage<Acquisition> waiting = acquire("waiting");
 
         proxy.faults().cut();
 
@@ -158,35 +159,18 @@ class SharedRoundTripsIT {
     @Test
     void anInterruptWithdrawsOnlyItsOwnRequest() {
         CompletionStage<Acquisition> occupier = occupy();
-        SplitPhase.Pending<Acquisition> before = acquire("0");
+        CompletionStage<Acquisition> before = acquire("0");
 
         Thread.currentThread().interrupt();
         Outcome outcome = failure(() -> backend.tryAcquire(fresh("1"))).outcome();
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(outcome).isEqualTo(Outcome.NOT_APPLIED);
-        SplitPhase.Pending<Acquisition> after = acquire("2");
+        CompletionStage<Acquisition> after = acquire("2");
         finish(occupier);
         token(answer(before));
         token(answer(after));
         assertThat(redis.exists("lock:1")).isFalse();
-    }
-
-    @Test
-    void anInterruptDoesNotLoseTheReplyToAWrittenRequest() {
-        CompletionStage<Acquisition> occupier = occupy();
-        SplitPhase.Pending<Acquisition> written = acquire("written");
-        proxy.faults().holdNextReply();
-        finish(occupier);
-        awaitLock("written");
-
-        Thread.currentThread().interrupt();
-        Optional<Acquisition> early = written.answer(Duration.ofMillis(10));
-
-        assertThat(Thread.interrupted()).isTrue();
-        assertThat(early).isEmpty();
-        proxy.faults().letGo();
-        token(answer(written));
     }
 
     @Test
@@ -213,7 +197,7 @@ class SharedRoundTripsIT {
     @Test
     void anErrorAndAnEmptyScriptCacheAffectNoOtherRequest() {
         CompletionStage<Acquisition> occupier = occupy();
-        List<SplitPhase.Pending<Acquisition>> queued = queue(3);
+        List<CompletionStage<Acquisition>> queued = queue(3);
         redis.aclSetUser("default", "resetkeys", "~*lock:0*", "~*lock:2*");
         redis.scriptFlush();
 
@@ -229,7 +213,7 @@ class SharedRoundTripsIT {
         LockRequest held = fresh("held");
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
-        List<SplitPhase.Pending<Acquisition>> queued = queue(16_384);
+        List<CompletionStage<Acquisition>> queued = queue(16_384);
 
         LockBackendException full = failure(() -> backend.tryAcquire(fresh("one more")));
 
@@ -249,15 +233,15 @@ class SharedRoundTripsIT {
         token(backend.tryAcquire(held));
         CompletionStage<Acquisition> occupier = occupy();
         proxy.faults().holdNextReply();
-        SplitPhase.Pending<Ownership> unanswered = requests.release(held);
+        CompletionStage<Ownership> unanswered = requests.release(held);
         until(LONG, () -> !redis.exists("lock:held"));
 
-        SplitPhase.Pending<Ownership> queued = requests.release(fresh(OCCUPIER));
+        CompletionStage<Ownership> queued = requests.release(fresh(OCCUPIER));
 
         finish(occupier);
-        assertThat(queued.answer(LONG)).contains(Ownership.OTHER_OWNER);
+        assertThat(answer(queued)).isEqualTo(Ownership.OTHER_OWNER);
         proxy.faults().letGo();
-        assertThat(unanswered.answer(LONG)).contains(Ownership.HELD);
+        assertThat(answer(unanswered)).isEqualTo(Ownership.HELD);
     }
 
     @Test
@@ -279,9 +263,10 @@ class SharedRoundTripsIT {
         token(backend.tryAcquire(giver));
         CompletionStage<Acquisition> occupier = occupy();
 
-        SplitPhase.Pending<Vote.Join> join = requests.join(fresh("held"), Optional.of(giver.owner()));
+        CompletionStage<Vote.Join> join =
+                backend.feature(AsyncQuorumMember.class).orElseThrow().join(fresh("held"), Optional.of(giver.owner()));
 
-        assertThat(join.answer(LONG)).containsInstanceOf(Vote.Joined.class);
+        assertThat(answer(join)).isInstanceOf(Vote.Joined.class);
         finish(occupier);
     }
 
@@ -315,20 +300,20 @@ class SharedRoundTripsIT {
 
     private void finish(CompletionStage<Acquisition> occupier) {
         gate.letGo();
-        token(Stages.answer(occupier));
+        token(answer(occupier));
     }
 
-    private List<SplitPhase.Pending<Acquisition>> queue(int count) {
+    private List<CompletionStage<Acquisition>> queue(int count) {
         return IntStream.range(0, count).mapToObj(i -> acquire("" + i)).toList();
     }
 
     /** Returns when the thread of each read waits for its answer. */
     private List<Future<Acquisition>> queueReads(int count) {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         List<Future<Acquisition>> reads = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             LockRequest request = fresh("read" + i);
-            FutureTask<Acquisition> read = new FutureTask<>(() -> readers.tryAcquireRead(request));
+            FutureTask<Acquisition> read = new FutureTask<>(() -> readers.tryAcquire(request));
             Thread caller = new Thread(read);
             caller.start();
             until(LONG, () -> caller.getState() == Thread.State.TIMED_WAITING);
@@ -337,7 +322,7 @@ class SharedRoundTripsIT {
         return reads;
     }
 
-    private SplitPhase.Pending<Acquisition> acquire(String name) {
+    private CompletionStage<Acquisition> acquire(String name) {
         return requests.tryAcquire(fresh(name));
     }
 
@@ -345,11 +330,7 @@ class SharedRoundTripsIT {
         until(LONG, () -> redis.exists("lock:" + name));
     }
 
-    private static Acquisition answer(SplitPhase.Pending<Acquisition> pending) {
-        return pending.answer(LONG).orElseThrow();
-    }
-
-    private static Outcome outcome(SplitPhase.Pending<Acquisition> pending) {
+    private static Outcome outcome(CompletionStage<Acquisition> pending) {
         return failure(() -> answer(pending)).outcome();
     }
 }

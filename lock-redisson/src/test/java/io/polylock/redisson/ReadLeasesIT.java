@@ -16,13 +16,13 @@ import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -45,7 +45,7 @@ class ReadLeasesIT {
     private static RedisServer server;
     private static RedisClient redis;
     private static LockBackend backend;
-    private static ReadLeases readers;
+    private static Readers readers;
 
     private final String name = UUID.randomUUID().toString();
 
@@ -54,7 +54,7 @@ class ReadLeasesIT {
         server = RedisServer.start();
         redis = JedisClients.pooled(server);
         backend = open(server.url());
-        readers = backend.feature(ReadLeases.class).orElseThrow();
+        readers = new Readers(backend);
         granted(backend, fresh("connected"));
     }
 
@@ -77,7 +77,7 @@ class ReadLeasesIT {
 
             read.acquire(LIMIT).close();
             write.acquire(LIMIT).close();
-            token(readers.tryAcquireRead(request()));
+            token(readers.tryAcquire(request()));
             read.acquire(LIMIT).close();
 
             assertThat(proxy.requests())
@@ -90,8 +90,7 @@ class ReadLeasesIT {
     @ValueSource(strings = {"hlen", "hkeys", "hget", "pexpireat"})
     void aReadWithoutAPermissionIsRefusedWithTheRemedy(String command) {
         try (LockBackend restricted = openWith(List.of("~*", "&*", "+@all", "-" + command))) {
-            LockBackendException refusal = failure(
-                    () -> restricted.feature(ReadLeases.class).orElseThrow().tryAcquireRead(request()));
+            LockBackendException refusal = failure(() -> new Readers(restricted).tryAcquire(request()));
 
             assertThat(refusal).hasMessageContaining("a permission that locks need: +" + command);
             assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
@@ -102,20 +101,20 @@ class ReadLeasesIT {
     @Test
     void aWriterNeedsNoneOfThePermissionsOfReaders() {
         LockRequest reader = request();
-        token(readers.tryAcquireRead(reader));
+        token(readers.tryAcquire(reader));
         try (LockBackend writer = openWith(List.of("~*", "&*", "+@all", "-hlen", "-hkeys", "-hget", "-pexpireat"))) {
             assertThat(contended(writer.tryAcquire(request())).freeIn()).isEmpty();
-            writer.feature(ReadLeases.class).orElseThrow().holdBackReaders(request());
-            contended(readers.tryAcquireRead(request()));
+            new Readers(writer).holdBackReaders(request());
+            contended(readers.tryAcquire(request()));
 
-            readers.releaseRead(reader);
+            readers.release(reader);
             token(writer.tryAcquire(request()));
         }
     }
 
     @Test
     void inspectionWithoutHgetShowsAGroupWithoutItsSize() {
-        token(readers.tryAcquireRead(request()));
+        token(readers.tryAcquire(request()));
         try (LockBackend monitor = openWith(List.of("~*", "&*", "+@all", "-hget"))) {
             assertThat(monitor.feature(Inspection.class)
                             .flatMap(each -> each.revoke(new LockName(name), LIMIT))

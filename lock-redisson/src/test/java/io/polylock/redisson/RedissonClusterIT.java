@@ -12,6 +12,7 @@ import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisCluster;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.HastyRequests;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
@@ -19,7 +20,6 @@ import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import java.io.IOException;
@@ -132,19 +132,19 @@ class RedissonClusterIT {
     @ParameterizedTest
     @ValueSource(strings = {"read/42", "read{b", "read{}", "read}b"})
     void theStartAndTheEndOfAGroupAreSignalledForEveryName(String name) {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         LockRequest reader = fresh(name);
         RecordingSignalListener listener = new RecordingSignalListener();
         try (ReleaseSignals.Subscription listening = HastyRequests.watch(otherBackend, name, listener)) {
             assertThat(listening).isNotNull();
 
-            token(readers.tryAcquireRead(reader));
+            token(readers.tryAcquire(reader));
             assertThat(listener.awaitRelease()).isTrue();
             assertThat(contended(otherBackend.tryAcquire(fresh(name))).freeIn()).isEmpty();
             readers.holdBackReaders(fresh(name));
-            assertThat(readers.renewRead(reader)).isEqualTo(Ownership.HELD);
+            assertThat(readers.renew(reader)).isEqualTo(Ownership.HELD);
 
-            assertThat(readers.releaseRead(reader)).isEqualTo(Ownership.HELD);
+            assertThat(readers.release(reader)).isEqualTo(Ownership.HELD);
             assertThat(listener.awaitRelease()).isTrue();
         }
     }

@@ -13,6 +13,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockManager;
 import io.polylock.redisson.internal.script.RedissonKeys;
 import io.polylock.servers.RedisServer;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.TestManagers;
 import io.polylock.spi.Holder;
@@ -20,7 +21,6 @@ import io.polylock.spi.Inspection;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import java.io.IOException;
 import java.time.Duration;
@@ -95,18 +95,18 @@ class RedissonInteroperationIT {
     @EnumSource(RedissonLockKind.class)
     void readersAndAPlainLockExcludeEachOther(RedissonLockKind kind) throws Exception {
         String name = "reading/" + kind;
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         List<LockRequest> members = List.of(fresh(name), fresh(name));
-        members.forEach(member -> token(readers.tryAcquireRead(member)));
+        members.forEach(member -> token(readers.tryAcquire(member)));
         for (LockRequest member : members) {
             assertThat(other.tryAcquire(kind, name)).isFalse();
-            assertThat(readers.releaseRead(member)).isEqualTo(Ownership.HELD);
+            assertThat(readers.release(member)).isEqualTo(Ownership.HELD);
         }
 
         assertThat(other.tryAcquire(kind, name)).isTrue();
-        assertThat(contended(readers.tryAcquireRead(fresh(name))).freeIn()).isPresent();
+        assertThat(contended(readers.tryAcquire(fresh(name))).freeIn()).isPresent();
         assertThat(contended(backend.tryAcquire(fresh(name))).freeIn()).isPresent();
-        assertThat(readers.releaseRead(members.get(0))).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(readers.release(members.get(0))).isEqualTo(Ownership.OTHER_OWNER);
         assertThat(other.unlock(kind, name)).isTrue();
     }
 

@@ -13,13 +13,13 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockMode;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Handover;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import java.time.Duration;
 import java.util.List;
@@ -110,19 +110,19 @@ class ReplicaAcknowledgementIT {
 
     @Test
     void aReplicaMustAcknowledgeTheGrantAndTheRenewalOfAReaderButNotItsRelease() {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         LockRequest reader = fresh("read").withAnswerWithin(LIMIT);
-        token(readers.tryAcquireRead(reader));
-        assertThat(readers.renewRead(reader)).isEqualTo(Ownership.HELD);
+        token(readers.tryAcquire(reader));
+        assertThat(readers.renew(reader)).isEqualTo(Ownership.HELD);
 
         replica.pause();
 
         assertThat(List.of(
-                        failure(() -> readers.tryAcquireRead(fresh("read").withAnswerWithin(LIMIT))),
-                        failure(() -> readers.renewRead(reader))))
+                        failure(() -> readers.tryAcquire(fresh("read").withAnswerWithin(LIMIT))),
+                        failure(() -> readers.renew(reader))))
                 .allSatisfy(failure -> assertThat(failure).hasMessageContaining("no replica of"));
         readers.holdBackReaders(reader);
-        assertThat(readers.releaseRead(reader)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(reader)).isEqualTo(Ownership.HELD);
     }
 
     @Test

@@ -14,10 +14,10 @@ import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.servers.RedisSentinels;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -93,15 +93,15 @@ class SentinelCheckIT {
     @Test
     void aReleaseOfAReaderIsCheckedAndNeedsNoReplica() {
         connect(NEVER);
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         List<LockRequest> members =
                 List.of(fresh("read").withAnswerWithin(LIMIT), fresh("read").withAnswerWithin(LIMIT));
-        members.forEach(member -> token(readers.tryAcquireRead(member)));
-        assertThat(readers.releaseRead(members.get(0))).isEqualTo(Ownership.HELD);
+        members.forEach(member -> token(readers.tryAcquire(member)));
+        assertThat(readers.release(members.get(0))).isEqualTo(Ownership.HELD);
 
         servers.changePlaces();
 
-        assertUnconfirmed(Outcome.UNKNOWN, () -> readers.releaseRead(members.get(1)));
+        assertUnconfirmed(Outcome.UNKNOWN, () -> readers.release(members.get(1)));
     }
 
     @Test

@@ -11,11 +11,11 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.ServerProxy;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,9 +93,7 @@ class SharedRoundTripsIT {
 
     @Test
     void readsShareARoundTrip() throws Exception {
-        token(backend.feature(ReadLeases.class)
-                .orElseThrow()
-                .tryAcquireRead(fresh("loading the script").withAnswerWithin(LIMIT)));
+        token(new Readers(backend).tryAcquire(fresh("loading the script").withAnswerWithin(LIMIT)));
 
         List<Future<Acquisition>> reads = withHeldReply(
                 () -> {
@@ -244,11 +242,11 @@ class SharedRoundTripsIT {
 
     /** Returns when the thread of each read waits for its answer. */
     private List<Future<Acquisition>> queueReads(int count) {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         List<Future<Acquisition>> reads = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             LockRequest request = fresh("read" + i).withAnswerWithin(LIMIT);
-            FutureTask<Acquisition> read = new FutureTask<>(() -> readers.tryAcquireRead(request));
+            FutureTask<Acquisition> read = new FutureTask<>(() -> readers.tryAcquire(request));
             Thread caller = new Thread(read);
             caller.start();
             until(LIMIT, () -> caller.getState() == Thread.State.TIMED_WAITING);

@@ -18,6 +18,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.servers.testing.RecordingSignalListener;
 import io.polylock.servers.testing.StoredFormatScenario;
 import io.polylock.spi.LockBackend;
@@ -25,7 +26,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import java.time.Duration;
 import java.util.List;
@@ -145,9 +145,9 @@ class StoredFormatIT {
 
             assertThat(SafeEncoder.encodeObject(waiting.getOne())).isEqualTo(List.of("message", CHANNEL, "0"));
 
-            token(readers().tryAcquireRead(request));
+            token(readers().tryAcquire(request));
             assertThat(SafeEncoder.encodeObject(waiting.getOne())).isEqualTo(List.of("message", CHANNEL, "0"));
-            assertThat(readers().releaseRead(request)).isEqualTo(Ownership.HELD);
+            assertThat(readers().release(request)).isEqualTo(Ownership.HELD);
             assertThat(SafeEncoder.encodeObject(waiting.getOne())).isEqualTo(List.of("message", CHANNEL, "0"));
         }
     }
@@ -202,8 +202,8 @@ class StoredFormatIT {
     @Test
     void theValuesOfAGroupOfReadersAreFixed() {
         long before = serverMillis();
-        long token = token(readers().tryAcquireRead(request));
-        token(readers().tryAcquireRead(secondReader));
+        long token = token(readers().tryAcquire(request));
+        token(readers().tryAcquire(secondReader));
 
         assertThat(redis.hkeys(LOCK)).containsExactly("01234567-0000-0000-0000-000000000000:0");
         String value = redis.hvals(LOCK).get(0);
@@ -223,36 +223,36 @@ class StoredFormatIT {
 
     @Test
     void aClientOfFormat1AcquiresOnlyAfterTheLastReaderAndEndsTheMark() {
-        long token = token(readers().tryAcquireRead(request));
-        token(readers().tryAcquireRead(secondReader));
+        long token = token(readers().tryAcquire(request));
+        token(readers().tryAcquire(secondReader));
         readers().holdBackReaders(request);
         assertThat(format1.release(OWNER)).isEqualTo(-1L);
         assertThat(format1.renewForTwoHours(OWNER)).isEqualTo(-1L);
-        assertThat(readers().releaseRead(secondReader)).isEqualTo(Ownership.HELD);
+        assertThat(readers().release(secondReader)).isEqualTo(Ownership.HELD);
         assertAnHour(Duration.ofMillis((Long) format1.acquire()));
 
-        assertThat(readers().releaseRead(request)).isEqualTo(Ownership.HELD);
+        assertThat(readers().release(request)).isEqualTo(Ownership.HELD);
 
         assertThat(Long.parseLong((String) format1.acquire())).isGreaterThan(token);
-        contended(readers().tryAcquireRead(secondReader));
+        contended(readers().tryAcquire(secondReader));
         assertThat((Long) format1.release(OWNER)).isPositive();
-        token(readers().tryAcquireRead(secondReader));
+        token(readers().tryAcquire(secondReader));
     }
 
     @Test
     void aClientOfFormat1ShowsAndRevokesAGroup() {
-        long token = token(readers().tryAcquireRead(request));
-        token(readers().tryAcquireRead(secondReader));
+        long token = token(readers().tryAcquire(request));
+        token(readers().tryAcquire(secondReader));
 
         List<?> holder = format1.revoke("01234567");
 
         assertThat(holder.get(1)).asString().startsWith("01234567");
         assertThat(holder.get(3)).isEqualTo(token + " 01234567 readers");
-        assertThat(List.of(request, secondReader)).map(readers()::renewRead).containsOnly(Ownership.ABSENT);
+        assertThat(List.of(request, secondReader)).map(readers()::renew).containsOnly(Ownership.ABSENT);
     }
 
-    private ReadLeases readers() {
-        return backend.feature(ReadLeases.class).orElseThrow();
+    private Readers readers() {
+        return new Readers(backend);
     }
 
     private static long serverMillis() {

@@ -17,7 +17,7 @@ public final class FeatureAbsentException extends TestAbortedException {
         this.feature = feature;
     }
 
-    /** Returns the simple name of the feature's type, or {@code ReadLeases.of} if the backend implements the methods for readers itself. */
+    /** Returns the simple name of the feature's type. */
     public String feature() {
         return feature;
     }

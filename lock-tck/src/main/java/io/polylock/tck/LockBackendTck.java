@@ -21,7 +21,6 @@ import io.polylock.tck.internal.rules.feature.QuorumMemberRules;
 import io.polylock.tck.internal.rules.feature.ReadModeRules;
 import io.polylock.tck.internal.rules.feature.ReadWriteRules;
 import io.polylock.tck.internal.rules.feature.SignalRules;
-import io.polylock.tck.internal.rules.feature.SplitPhaseRules;
 import io.polylock.tck.internal.rules.lease.AcquireRules;
 import io.polylock.tck.internal.rules.lease.ExclusionRules;
 import io.polylock.tck.internal.rules.lease.ExpiryRules;
@@ -406,15 +405,6 @@ public abstract class LockBackendTck {
     @Nested
     @DisplayName("Nodes of a quorum without a waiting thread")
     class AsynchronousQuorumNodes extends AsyncQuorumMemberRules {
-        @Override
-        public TckEnvironment environment() {
-            return currentEnvironment();
-        }
-    }
-
-    @Nested
-    @DisplayName("Requests in two steps")
-    class SplitPhases extends SplitPhaseRules {
         @Override
         public TckEnvironment environment() {
             return currentEnvironment();

@@ -10,7 +10,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import io.polylock.tck.internal.fixture.Requests;
 import java.time.Duration;
@@ -43,17 +42,7 @@ class DelegatingBackend implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return passedOn(type).map(feature -> type == BatchRenewal.class ? type.cast(batches()) : feature);
-    }
-
-    /** Returns a feature of the wrapped backend. If that serves readers in its ordinary operations, so does this one. */
-    final <F extends BackendFeature> Optional<F> passedOn(Class<F> type) {
-        return correct.feature(type)
-                .map(feature -> feature instanceof ReadLeases reads
-                                && type == ReadLeases.class
-                                && reads.usesOperationsOf(correct)
-                        ? type.cast(ReadLeases.of(this, reads::holdBackReaders))
-                        : feature);
+        return correct.feature(type).map(feature -> type == BatchRenewal.class ? type.cast(batches()) : feature);
     }
 
     /** Renews each lease of a batch by {@link #renew}, so that a batch has the defects of a single renewal. */
@@ -81,7 +70,7 @@ class DelegatingBackend implements LockBackend {
         return new DelegatingBackend(backend) {
             @Override
             public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-                return missing.contains(type) ? Optional.empty() : passedOn(type);
+                return missing.contains(type) ? Optional.empty() : correct.feature(type);
             }
         };
     }

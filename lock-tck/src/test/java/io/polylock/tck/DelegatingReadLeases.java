@@ -46,15 +46,15 @@ class DelegatingReadLeases extends DelegatingBackend {
     }
 
     Acquisition tryAcquireRead(LockRequest request) {
-        return reads().tryAcquireRead(request);
+        return super.tryAcquire(request.withMode(LockMode.READ));
     }
 
     Ownership renewRead(LockRequest request) {
-        return reads().renewRead(request);
+        return super.renew(request.withMode(LockMode.READ));
     }
 
     Ownership releaseRead(LockRequest request) {
-        return reads().releaseRead(request);
+        return super.release(request.withMode(LockMode.READ));
     }
 
     void holdBackReaders(LockRequest request) {

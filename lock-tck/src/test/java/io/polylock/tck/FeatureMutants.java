@@ -21,23 +21,19 @@ import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.RenewResult;
-import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
 import java.time.Duration;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Backends with a defect in a feature. */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class FeatureMutants {
 
     private FeatureMutants() {}
@@ -366,44 +362,6 @@ final class FeatureMutants {
                         }
                     };
                 }),
-                withFeature(
-                        "T01",
-                        "returns answers in the order in which they are read",
-                        "SPL-1",
-                        SplitPhase.class,
-                        backend -> {
-                            Deque<Ownership> answers = new ConcurrentLinkedDeque<>();
-                            return new DelegatingSplitPhase(backend.correct) {
-                                @Override
-                                public Pending<Ownership> renew(LockRequest request) {
-                                    answers.add(correct.renew(request));
-                                    return longest -> Optional.ofNullable(answers.poll());
-                                }
-                            };
-                        }),
-                withFeature(
-                        "T02",
-                        "waits for the answer when it sends a request",
-                        "SPL-2",
-                        SplitPhase.class,
-                        backend -> new DelegatingSplitPhase(backend.correct)),
-                withFeature(
-                        "T03",
-                        "waits for an answer without a timeout",
-                        "SPL-3",
-                        SplitPhase.class,
-                        backend -> new DelegatingSplitPhase(backend.correct) {
-                            @Override
-                            public Pending<Ownership> renew(LockRequest request) {
-                                return longest -> {
-                                    try {
-                                        return Optional.of(correct.renew(request));
-                                    } catch (LockBackendException e) {
-                                        return Optional.empty();
-                                    }
-                                };
-                            }
-                        }),
                 withJoin(
                         "Q07",
                         "does not let the heir join while the giver holds the lock",
@@ -537,52 +495,6 @@ final class FeatureMutants {
                 }
             };
         });
-    }
-
-    /** A split phase that sends the request and waits for the answer in one step. */
-    private static class DelegatingSplitPhase implements SplitPhase {
-
-        final LockBackend correct;
-
-        DelegatingSplitPhase(LockBackend correct) {
-            this.correct = correct;
-        }
-
-        @Override
-        public Pending<Acquisition> tryAcquire(LockRequest request) {
-            return answered(correct.tryAcquire(request));
-        }
-
-        @Override
-        public Pending<Ownership> renew(LockRequest request) {
-            return answered(correct.renew(request));
-        }
-
-        @Override
-        public Pending<Ownership> release(LockRequest request) {
-            return answered(correct.release(request));
-        }
-
-        @Override
-        public Pending<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
-            return answered(correct.feature(Handover.class).orElseThrow().handOver(giver, heir));
-        }
-
-        @Override
-        public Pending<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
-            return answered(correct.feature(QuorumMember.class).orElseThrow().join(request, giver));
-        }
-
-        @Override
-        public Pending<Vote.Confirmation> confirm(
-                LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return answered(
-                    correct.feature(QuorumMember.class).orElseThrow().confirm(request, incarnation, token, maxSkew));
-        }
-
-        private static <T> Pending<T> answered(T answer) {
-            return longest -> Optional.of(answer);
-        }
     }
 
     /** A quorum member that delegates all operations. */

@@ -104,7 +104,8 @@ final class LifeCycleMutants {
                         }),
                 withEvents("O01", "does not report how long a lease was held", "OBS-1", receiver -> event -> {
                     if (event instanceof LockEvent.Released released) {
-                        receiver.record(new LockEvent.Released(released.lockName(), released.outcome(), Duration.ZERO));
+                        receiver.record(
+                                new LockEvent.Released(released.lockName(), released.outcome(), Duration.ZERO, 1));
                     } else {
                         receiver.record(event);
                     }
@@ -112,7 +113,7 @@ final class LifeCycleMutants {
                 withEvents("O06", "reports the validity after a renewal as its margin", "OBS-1", receiver -> event -> {
                     if (event instanceof LockEvent.Renewed renewed) {
                         receiver.record(new LockEvent.Renewed(
-                                renewed.lockName(), renewed.ttl().minusMillis(20)));
+                                renewed.lockName(), renewed.ttl().minusMillis(20), Duration.ZERO, 1));
                     } else {
                         receiver.record(event);
                     }
@@ -273,7 +274,13 @@ final class LifeCycleMutants {
             return LockManager.of(
                     backend,
                     new ManagerOptions(
-                            options.label(), options.answerWithin(), options.closeGrace(), options.clock(), listeners));
+                            options.label(),
+                            options.answerWithin(),
+                            options.closeGrace(),
+                            options.clock(),
+                            listeners,
+                            ManagerOptions.DEFAULTS.connectWithin(),
+                            ManagerOptions.DEFAULTS.maxWaitingCalls()));
         });
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.tck;
 
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.BackendFeature;
 import io.polylock.spi.Holder;
@@ -349,10 +350,10 @@ final class ReadWriteMutants {
     }
 
     private static boolean isHeldBack(DelegatingBackend backend, LockRequest request) {
-        ReadLeases reads = backend.correct.feature(ReadLeases.class).orElseThrow();
-        LockRequest stranger = DelegatingBackend.withOwner(request, OwnerToken.random());
-        Acquisition answer = reads.tryAcquireRead(stranger);
-        reads.releaseRead(stranger);
+        LockRequest stranger =
+                DelegatingBackend.withOwner(request, OwnerToken.random()).withMode(LockMode.READ);
+        Acquisition answer = backend.correct.tryAcquire(stranger);
+        backend.correct.release(stranger);
         return answer instanceof Acquisition.Contended;
     }
 

@@ -40,7 +40,6 @@ final class RenamingBackend extends DelegatingBackend {
             return super.feature(type);
         }
         return correct.feature(ReadLeases.class)
-                .filter(reads -> reads.usesOperationsOf(correct))
                 .map(reads -> type.cast(ReadLeases.of(this, request -> reads.holdBackReaders(renamed(request)))));
     }
 

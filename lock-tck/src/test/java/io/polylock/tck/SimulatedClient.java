@@ -21,7 +21,6 @@ import io.polylock.spi.QuorumMember;
 import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
-import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
 import java.time.Duration;
 import java.util.List;
@@ -32,7 +31,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** A client of a {@link SimulatedStore}, which sends all requests by a {@link SimulatedConnection}. Thread-safe. */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class SimulatedClient implements LockBackend {
 
     final SimulatedConnection connection;
@@ -40,7 +38,6 @@ final class SimulatedClient implements LockBackend {
     private final LockBackend memory;
     private final Features features = new Features();
     private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
-    private final SplitRequests splitPhase = new SplitRequests();
     private final SubmittedRequests asyncRequests = new SubmittedRequests();
 
     SimulatedClient(SimulatedStore store, LockBackend memory) {
@@ -73,7 +70,7 @@ final class SimulatedClient implements LockBackend {
 
     @Override
     public <F extends BackendFeature> Optional<F> feature(Class<F> type) {
-        return Stream.of(features, readers, splitPhase, asyncRequests)
+        return Stream.of(features, readers, asyncRequests)
                 .filter(type::isInstance)
                 .findFirst()
                 .map(type::cast);
@@ -253,57 +250,6 @@ final class SimulatedClient implements LockBackend {
         private <T> CompletionStage<T> submit(
                 SimulatedStore.RequestKind kind, LockRequest request, Supplier<T> operation) {
             return connection.submit(request.answerWithin(), () -> {
-                store.requireReady(kind, request.name());
-                return operation.get();
-            });
-        }
-    }
-
-    /** Sends requests whose answers are read later. */
-    private final class SplitRequests implements SplitPhase {
-
-        @Override
-        public Pending<Acquisition> tryAcquire(LockRequest request) {
-            return start(SimulatedStore.RequestKind.ACQUIRE, request, () -> memory.tryAcquire(request));
-        }
-
-        @Override
-        public Pending<Ownership> renew(LockRequest request) {
-            return start(SimulatedStore.RequestKind.CHANGE, request, () -> memory.renew(request));
-        }
-
-        @Override
-        public Pending<Ownership> release(LockRequest request) {
-            return start(SimulatedStore.RequestKind.CHANGE, request, () -> memory.release(request));
-        }
-
-        @Override
-        public Pending<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
-            return start(
-                    SimulatedStore.RequestKind.ACQUIRE,
-                    heir,
-                    () -> of(Handover.class).handOver(giver, heir));
-        }
-
-        @Override
-        public Pending<Vote.Join> join(LockRequest request, Optional<OwnerToken> giver) {
-            return start(
-                    SimulatedStore.RequestKind.ACQUIRE,
-                    request,
-                    () -> of(QuorumMember.class).join(request, giver));
-        }
-
-        @Override
-        public Pending<Vote.Confirmation> confirm(
-                LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return start(
-                    SimulatedStore.RequestKind.CHANGE,
-                    request,
-                    () -> of(QuorumMember.class).confirm(request, incarnation, token, maxSkew));
-        }
-
-        private <T> Pending<T> start(SimulatedStore.RequestKind kind, LockRequest request, Supplier<T> operation) {
-            return connection.start(request.answerWithin(), () -> {
                 store.requireReady(kind, request.name());
                 return operation.get();
             });

@@ -6,7 +6,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
-import io.polylock.spi.SplitPhase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,6 @@ import java.util.function.Supplier;
  * The connections of one client to a {@link SimulatedStore}, with their faults: reusable connections for requests, and one for release
  * signals. Thread-safe.
  */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 final class SimulatedConnection {
 
     /** A connection that was idle for this time is checked before its next request. */
@@ -73,16 +71,6 @@ final class SimulatedConnection {
         }
     }
 
-    /** Sends a request whose answer is read later. */
-    <T> SplitPhase.Pending<T> start(Duration bound, Supplier<T> step) {
-        long end = store.clock.nanoTime() + bound.toNanos();
-        takeConnection(end);
-        SimulatedRequest<T> request = new SimulatedRequest<>(step);
-        inFlight.add(request);
-        send(request);
-        return longest -> answer(request, longest, end);
-    }
-
     /** Sends a request for which no thread waits. It fails at once if no connection is free. */
     <T> CompletableFuture<T> submit(Duration bound, Supplier<T> step) {
         long end = store.clock.nanoTime() + bound.toNanos();
@@ -109,17 +97,6 @@ final class SimulatedConnection {
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
         }
-    }
-
-    private <T> Optional<T> answer(SimulatedRequest<T> request, Duration longest, long end) {
-        long until = Math.min(end, store.clock.nanoTime() + Math.max(0, longest.toNanos()));
-        while (!request.isAnswered() && store.clock.nanoTime() < until) {
-            store.pass(SimulatedRequest.STEP);
-        }
-        if (!request.isAnswered() && store.clock.nanoTime() < end) {
-            return Optional.empty();
-        }
-        return Optional.of(finish(request, end));
     }
 
     private <T> T finish(SimulatedRequest<T> request, long end) {

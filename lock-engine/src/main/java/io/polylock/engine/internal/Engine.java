@@ -91,6 +91,7 @@ public final class Engine {
             inspection.get().inspect(PING, timeLimit);
         } else {
             context.store()
+                    .backend()
                     .renew(new LockRequest(PING, OwnerToken.random(), "", Checks.SMALLEST_RENEWED_TTL, timeLimit));
         }
         firstConnection.answered();

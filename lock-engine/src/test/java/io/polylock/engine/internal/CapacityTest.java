@@ -40,7 +40,11 @@ public class CapacityTest {
     private final RemoteStore store = new RemoteStore(fixture.store, clock);
     private final LockManager manager = LockManager.of(
             store,
-            new ManagerOptions("me", EngineFixture.TIMEOUT, Duration.ZERO, clock, List.of())
+            ManagerOptions.DEFAULTS
+                    .withLabel("me")
+                    .withAnswerWithin(EngineFixture.TIMEOUT)
+                    .withCloseGrace(Duration.ZERO)
+                    .withClock(clock)
                     .withConnectWithin(Duration.ZERO));
 
     public static Stream<Arguments> kinds() {
@@ -204,8 +208,11 @@ public class CapacityTest {
     @EnumSource
     void aClosingManagerLetsTheStoreEndTheMinimumHoldsOfManyFullLocks(LeaseKind kind) throws Exception {
         Duration hold = Duration.ofSeconds(10);
-        ManagerOptions options = new ManagerOptions(
-                        "me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of())
+        ManagerOptions options = ManagerOptions.DEFAULTS
+                .withLabel("me")
+                .withAnswerWithin(EngineFixture.TIMEOUT)
+                .withCloseGrace(EngineFixture.CLOSE_GRACE)
+                .withClock(clock)
                 .withConnectWithin(Duration.ZERO);
         RemoteStore distant = new RemoteStore(fixture.store, clock);
         LockManager leaving = LockManager.of(distant, options);

@@ -24,7 +24,6 @@ import io.polylock.spi.QuorumMember;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.Sharding;
-import io.polylock.spi.SplitPhase;
 import io.polylock.spi.Vote;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -44,7 +43,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of the features that a manager returns: they refuse invalid arguments before the backend gets them. */
-@SuppressWarnings("deprecation") // SplitPhase keeps working for the programs that call it.
 class CheckedFeaturesTest {
 
     private static final LockName NAME = new LockName("a");
@@ -100,7 +98,7 @@ class CheckedFeaturesTest {
     private Object recording(Class<?> type, Object feature) {
         return Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (arguments != null && !method.getName().equals("usesOperationsOf")) {
+                    if (arguments != null) {
                         recordedArguments.add(Arrays.asList(arguments));
                     }
                     return invoke(feature, method, arguments);
@@ -170,8 +168,7 @@ class CheckedFeaturesTest {
     void refusesToConfirmAnInvalidFencingToken(long token) {
         assertThat(Stream.<Runnable>of(
                         () -> feature(QuorumMember.class).confirm(request, "memory", token, BOUND),
-                        () -> feature(AsyncQuorumMember.class).confirm(request, "memory", token, BOUND),
-                        () -> feature(SplitPhase.class).confirm(request, "memory", token, BOUND)))
+                        () -> feature(AsyncQuorumMember.class).confirm(request, "memory", token, BOUND)))
                 .allSatisfy(call -> assertThatThrownBy(call::run)
                         .isInstanceOf(IllegalArgumentException.class)
                         .hasMessage("a fencing token must be positive and below 2^53 but was " + token));
@@ -183,8 +180,7 @@ class CheckedFeaturesTest {
         Duration skew = Duration.ofNanos(-1);
         assertThat(Stream.<Runnable>of(
                         () -> feature(QuorumMember.class).confirm(request, "memory", 1, skew),
-                        () -> feature(AsyncQuorumMember.class).confirm(request, "memory", 1, skew),
-                        () -> feature(SplitPhase.class).confirm(request, "memory", 1, skew)))
+                        () -> feature(AsyncQuorumMember.class).confirm(request, "memory", 1, skew)))
                 .allSatisfy(call -> assertThatThrownBy(call::run)
                         .isInstanceOf(IllegalArgumentException.class)
                         .hasMessage("maxSkew must not be negative but was -0.000001 ms"));
@@ -237,22 +233,6 @@ class CheckedFeaturesTest {
                     .contains("heir");
             assertThat(listener.signals()).containsExactly("listener released");
         }
-    }
-
-    @Test
-    void returnsTheAnswersOfRequestsInTwoPhases() {
-        SplitPhase split = feature(SplitPhase.class);
-        assertThat(answer(split.tryAcquire(request))).isInstanceOf(Acquisition.Granted.class);
-        assertThat(answer(split.renew(request))).isEqualTo(Ownership.HELD);
-        assertThat(answer(split.handOver(request.owner(), heir))).isInstanceOf(Acquisition.Granted.class);
-        assertThat(answer(split.release(heir))).isEqualTo(Ownership.HELD);
-        Vote.Joined joined = (Vote.Joined) answer(split.join(request, Optional.empty()));
-        assertThat(answer(split.confirm(request, joined.incarnation(), joined.token() + 1, BOUND)))
-                .isEqualTo(new Vote.Confirmed());
-    }
-
-    private static <T> T answer(SplitPhase.Pending<T> pending) {
-        return pending.answer(BOUND).orElseThrow();
     }
 
     @Test

@@ -121,8 +121,14 @@ public final class EngineFixture implements AutoCloseable {
         backend = new ScriptedBackend(MemoryLockBackend.of(store), clock, missing);
         manager = new DefaultLockManager(new Engine(
                 wrapper.apply(backend),
-                new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, engineClock.apply(clock), List.of(listeners))
-                        .withConnectWithin(Duration.ZERO),
+                new ManagerOptions(
+                        "me",
+                        TIMEOUT,
+                        CLOSE_GRACE,
+                        engineClock.apply(clock),
+                        List.of(listeners),
+                        Duration.ZERO,
+                        ManagerOptions.DEFAULTS.maxWaitingCalls()),
                 engineSettings));
         lock = manager.lock(NAME);
     }

@@ -20,7 +20,6 @@ import io.polylock.memory.VirtualClock;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
@@ -37,8 +36,13 @@ class FirstConnectionTest {
 
     private final VirtualClock clock = new VirtualClock();
     private final ScriptedBackend backend = new ScriptedBackend(MemoryLockBackend.of(MemoryStore.on(clock)), clock);
-    private final LockManager manager =
-            LockManager.of(backend, new ManagerOptions("me", TIMEOUT, CLOSE_GRACE, clock, List.of()));
+    private final LockManager manager = LockManager.of(
+            backend,
+            ManagerOptions.DEFAULTS
+                    .withLabel("me")
+                    .withAnswerWithin(TIMEOUT)
+                    .withCloseGrace(CLOSE_GRACE)
+                    .withClock(clock));
 
     enum First {
         TRY((clock, manager) -> clock.fork(() -> manager.lock(NAME).tryAcquire().orElseThrow())),

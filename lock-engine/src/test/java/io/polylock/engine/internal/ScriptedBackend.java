@@ -123,7 +123,7 @@ public final class ScriptedBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        acquires.add(new Call(request, clock.nanoTime()));
+        (request.isRead() ? reads : acquires).add(new Call(request, clock.nanoTime()));
         requestsOfThread.set(List.of(request));
         return acquireScript.apply(() -> store.tryAcquire(request));
     }
@@ -171,7 +171,9 @@ public final class ScriptedBackend implements LockBackend {
                     .map(type::cast);
         }
         if (type == ReadLeases.class) {
-            return store.feature(ReadLeases.class).map(ScriptedReads::new).map(type::cast);
+            return store.feature(ReadLeases.class)
+                    .map(this::withRecordedHoldBacks)
+                    .map(type::cast);
         }
         return type == Handover.class
                 ? store.feature(Handover.class).map(this::withHandOverScript).map(type::cast)
@@ -185,44 +187,18 @@ public final class ScriptedBackend implements LockBackend {
         };
     }
 
+    private ReadLeases withRecordedHoldBacks(ReadLeases real) {
+        return request -> {
+            holdBacks.add(new Call(request, clock.nanoTime()));
+            real.holdBackReaders(request);
+        };
+    }
+
     private Handover withHandOverScript(Handover real) {
         return (giver, heir) -> {
             handOvers.add(new Call(heir, clock.nanoTime()));
             return handOverScript.apply(() -> real.handOver(giver, heir));
         };
-    }
-
-    /** Readers have the scripts of exclusive leases. */
-    private final class ScriptedReads implements ReadLeases {
-
-        private final ReadLeases real;
-
-        ScriptedReads(ReadLeases real) {
-            this.real = real;
-        }
-
-        @Override
-        public Acquisition tryAcquireRead(LockRequest request) {
-            reads.add(new Call(request, clock.nanoTime()));
-            return acquireScript.apply(() -> real.tryAcquireRead(request));
-        }
-
-        @Override
-        public Ownership renewRead(LockRequest request) {
-            requestsOfThread.set(List.of(request));
-            return renewScript.apply(() -> real.renewRead(request));
-        }
-
-        @Override
-        public Ownership releaseRead(LockRequest request) {
-            return releaseScript.apply(() -> real.releaseRead(request));
-        }
-
-        @Override
-        public void holdBackReaders(LockRequest request) {
-            holdBacks.add(new Call(request, clock.nanoTime()));
-            real.holdBackReaders(request);
-        }
     }
 
     @Override

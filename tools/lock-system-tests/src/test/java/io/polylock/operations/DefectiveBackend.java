@@ -22,7 +22,17 @@ public record DefectiveBackend(LockBackend backend, Supplier<Defect> defect) imp
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return reported(backend.tryAcquire(admittedWriter(request)));
+        return request.isRead() ? tryRead(request) : reported(backend.tryAcquire(admittedWriter(request)));
+    }
+
+    private Acquisition tryRead(LockRequest request) {
+        if (has(Defect.NO_READS)) {
+            return new Acquisition.Contended(Optional.of(ReadLeases.RETRY_WHEN_FULL));
+        }
+        Acquisition answer = reported(backend.tryAcquire(admitted(request)));
+        return has(Defect.OLD_READ_TOKENS) && answer instanceof Acquisition.Granted
+                ? new Acquisition.Granted(OptionalLong.of(1))
+                : answer;
     }
 
     private Acquisition reported(Acquisition answer) {
@@ -34,22 +44,14 @@ public record DefectiveBackend(LockBackend backend, Supplier<Defect> defect) imp
 
     @Override
     public Ownership renew(LockRequest request) {
-        return renewing(() -> backend.renew(request));
-    }
-
-    private Ownership renewing(Supplier<Ownership> request) {
         failIf(Defect.NO_RENEWALS, LockBackendException.Outcome.NOT_APPLIED);
-        return request.get();
+        return backend.renew(request);
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return releasing(() -> backend.release(request));
-    }
-
-    private Ownership releasing(Supplier<Ownership> request) {
         failIf(Defect.FALSE_UNKNOWNS, LockBackendException.Outcome.UNKNOWN);
-        return has(Defect.NO_RELEASES) ? Ownership.HELD : request.get();
+        return has(Defect.NO_RELEASES) ? Ownership.HELD : backend.release(request);
     }
 
     @Override
@@ -64,33 +66,9 @@ public record DefectiveBackend(LockBackend backend, Supplier<Defect> defect) imp
     }
 
     private ReadLeases withDefects(ReadLeases feature) {
-        return new ReadLeases() {
-            @Override
-            public Acquisition tryAcquireRead(LockRequest request) {
-                if (has(Defect.NO_READS)) {
-                    return new Acquisition.Contended(Optional.of(RETRY_WHEN_FULL));
-                }
-                Acquisition answer = reported(feature.tryAcquireRead(admitted(request)));
-                return has(Defect.OLD_READ_TOKENS) && answer instanceof Acquisition.Granted
-                        ? new Acquisition.Granted(OptionalLong.of(1))
-                        : answer;
-            }
-
-            @Override
-            public Ownership renewRead(LockRequest request) {
-                return renewing(() -> feature.renewRead(request));
-            }
-
-            @Override
-            public Ownership releaseRead(LockRequest request) {
-                return releasing(() -> feature.releaseRead(request));
-            }
-
-            @Override
-            public void holdBackReaders(LockRequest request) {
-                if (!has(Defect.NO_HOLD_BACK)) {
-                    feature.holdBackReaders(request);
-                }
+        return request -> {
+            if (!has(Defect.NO_HOLD_BACK)) {
+                feature.holdBackReaders(request);
             }
         };
     }
@@ -104,6 +82,9 @@ public record DefectiveBackend(LockBackend backend, Supplier<Defect> defect) imp
 
             @Override
             public CompletionStage<Acquisition> tryAcquire(LockRequest request) {
+                if (request.isRead()) {
+                    return CompletableFuture.completedFuture(request).thenApply(DefectiveBackend.this::tryRead);
+                }
                 return CompletableFuture.completedFuture(request)
                         .thenApply(DefectiveBackend.this::admittedWriter)
                         .thenCompose(feature::tryAcquire)

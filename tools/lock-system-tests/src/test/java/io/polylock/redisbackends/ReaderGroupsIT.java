@@ -15,6 +15,7 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -22,7 +23,6 @@ import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +47,7 @@ class ReaderGroupsIT {
     private final RedisServer server;
     private final RedisClient redis;
     private final LockBackend backend;
-    private final ReadLeases readers;
+    private final Readers readers;
     private final Inspection inspection;
 
     private final String name = UUID.randomUUID().toString();
@@ -59,7 +59,7 @@ class ReaderGroupsIT {
         server = RedisServer.start();
         redis = JedisClients.pooled(server);
         backend = kind.open(server.url());
-        readers = backend.feature(ReadLeases.class).orElseThrow();
+        readers = new Readers(backend);
         inspection = backend.feature(Inspection.class).orElseThrow();
         granted(backend, fresh("connected"));
     }
@@ -74,15 +74,13 @@ class ReaderGroupsIT {
     @Test
     void aFullGroupAdmitsOnlyItsMembersAndInspectionCountsThem() {
         List<LockRequest> members = Stream.generate(this::request).limit(256).toList();
-        assertThat(members.stream()
-                        .map(each -> token(readers.tryAcquireRead(each)))
-                        .distinct())
+        assertThat(members.stream().map(each -> token(readers.tryAcquire(each))).distinct())
                 .hasSize(1);
         assertThat(label()).isEqualTo("readers (256)");
 
-        assertThat(contended(readers.tryAcquireRead(request())).freeIn()).contains(Duration.ofMillis(100));
-        token(readers.tryAcquireRead(members.get(0)));
-        assertThat(readers.releaseRead(members.get(0))).isEqualTo(Ownership.HELD);
+        assertThat(contended(readers.tryAcquire(request())).freeIn()).contains(Duration.ofMillis(100));
+        token(readers.tryAcquire(members.get(0)));
+        assertThat(readers.release(members.get(0))).isEqualTo(Ownership.HELD);
         readers.holdBackReaders(request());
 
         assertThat(inspection.list(Optional.empty(), 1_000, LIMIT).holders())
@@ -91,18 +89,18 @@ class ReaderGroupsIT {
                 .containsExactly("readers (255)");
         assertThat(inspection.revoke(new LockName(name), LIMIT).flatMap(Holder::label))
                 .contains("readers (255)");
-        assertThat(readers.renewRead(members.get(1))).isEqualTo(Ownership.ABSENT);
+        assertThat(readers.renew(members.get(1))).isEqualTo(Ownership.ABSENT);
     }
 
     @Test
     void aMemberThatHasEndedIsNeitherCountedNorRenewed() {
-        Stream.generate(this::request).limit(255).forEach(each -> token(readers.tryAcquireRead(each)));
+        Stream.generate(this::request).limit(255).forEach(each -> token(readers.tryAcquire(each)));
         LockRequest ended = request().withTtl(Duration.ofMillis(10));
-        token(readers.tryAcquireRead(ended));
+        token(readers.tryAcquire(ended));
         until(LIMIT, () -> label().equals("readers (255)"));
 
-        assertThat(readers.renewRead(ended)).isEqualTo(Ownership.OTHER_OWNER);
-        token(readers.tryAcquireRead(request()));
+        assertThat(readers.renew(ended)).isEqualTo(Ownership.OTHER_OWNER);
+        token(readers.tryAcquire(request()));
         assertThat(label()).isEqualTo("readers (256)");
     }
 
@@ -110,21 +108,21 @@ class ReaderGroupsIT {
     void aRepeatedRequestChangesNoOtherMember() {
         LockRequest repeated = request();
         LockRequest other = request();
-        long token = token(readers.tryAcquireRead(repeated));
-        assertThat(token(readers.tryAcquireRead(repeated))).isEqualTo(token);
-        token(readers.tryAcquireRead(other));
+        long token = token(readers.tryAcquire(repeated));
+        assertThat(token(readers.tryAcquire(repeated))).isEqualTo(token);
+        token(readers.tryAcquire(other));
         readers.holdBackReaders(request());
-        assertThat(token(readers.tryAcquireRead(repeated))).isEqualTo(token);
+        assertThat(token(readers.tryAcquire(repeated))).isEqualTo(token);
         assertThat(label()).isEqualTo("readers (2)");
 
-        assertThat(readers.releaseRead(repeated)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(repeated)).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.HELD);
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.ABSENT);
+        assertThat(readers.release(repeated)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(repeated)).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(readers.release(other)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(other)).isEqualTo(Ownership.ABSENT);
 
         LockRequest writer = request();
         token(backend.tryAcquire(writer));
-        assertThat(readers.releaseRead(other)).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(readers.release(other)).isEqualTo(Ownership.OTHER_OWNER);
         assertThat(backend.release(writer)).isEqualTo(Ownership.HELD);
     }
 
@@ -132,21 +130,21 @@ class ReaderGroupsIT {
     void aFullServerRenewsHoldsBackAndReleasesButAdmitsNoReader() {
         LockRequest first = request();
         LockRequest second = request();
-        token(readers.tryAcquireRead(first));
-        token(readers.tryAcquireRead(second));
+        token(readers.tryAcquire(first));
+        token(readers.tryAcquire(second));
         server.ask("CONFIG", "SET", "maxmemory", "1");
         try {
-            LockBackendException full = failure(() -> readers.tryAcquireRead(request()));
+            LockBackendException full = failure(() -> readers.tryAcquire(request()));
             assertThat(full).hasMessageContaining("maxmemory");
             assertThat(full.outcome()).isEqualTo(Outcome.NOT_APPLIED);
             assertThat(label()).isEqualTo("readers (2)");
 
-            assertThat(readers.renewRead(first.withTtl(Duration.ofHours(1)))).isEqualTo(Ownership.HELD);
+            assertThat(readers.renew(first.withTtl(Duration.ofHours(1)))).isEqualTo(Ownership.HELD);
             assertAnHour(Duration.ofMillis(redis.pttl(kind.key(name))));
             readers.holdBackReaders(request());
-            contended(readers.tryAcquireRead(request()));
-            assertThat(readers.releaseRead(first)).isEqualTo(Ownership.HELD);
-            assertThat(readers.releaseRead(second)).isEqualTo(Ownership.HELD);
+            contended(readers.tryAcquire(request()));
+            assertThat(readers.release(first)).isEqualTo(Ownership.HELD);
+            assertThat(readers.release(second)).isEqualTo(Ownership.HELD);
             assertThat(redis.exists(kind.key(name))).isFalse();
         } finally {
             server.ask("CONFIG", "SET", "maxmemory", "0");
@@ -159,15 +157,15 @@ class ReaderGroupsIT {
         LockRequest member = request();
         try (RedisServer replica = RedisServer.start();
                 LockBackend misled = kind.open(replica.url())) {
-            ReadLeases outdated = misled.feature(ReadLeases.class).orElseThrow();
-            token(answered(() -> outdated.tryAcquireRead(member)));
+            Readers outdated = new Readers(misled);
+            token(answered(() -> outdated.tryAcquire(member)));
             outdated.holdBackReaders(request());
             replica.ask("REPLICAOF", replica.host(), Integer.toString(replica.port()));
 
             for (Runnable request : List.<Runnable>of(
-                    () -> outdated.tryAcquireRead(request()),
-                    () -> outdated.renewRead(request()),
-                    () -> outdated.releaseRead(request()))) {
+                    () -> outdated.tryAcquire(request()),
+                    () -> outdated.renew(request()),
+                    () -> outdated.release(request()))) {
                 assertThat(failure(request)).hasMessageContaining("READONLY");
             }
         }
@@ -176,13 +174,13 @@ class ReaderGroupsIT {
     @Test
     void aGroupKeepsItsMembersIfItsCompanionKeyIsLost() {
         LockRequest member = request();
-        long lost = token(readers.tryAcquireRead(member));
+        long lost = token(readers.tryAcquire(member));
         redis.del(kind.companion(name));
 
-        assertThat(readers.renewRead(member)).isEqualTo(Ownership.HELD);
+        assertThat(readers.renew(member)).isEqualTo(Ownership.HELD);
         contended(backend.tryAcquire(request()));
         assertThat(label()).isEqualTo("readers (1)");
-        assertThat(token(readers.tryAcquireRead(request()))).isGreaterThan(lost);
+        assertThat(token(readers.tryAcquire(request()))).isGreaterThan(lost);
         assertThat(contended(backend.tryAcquire(request())).freeIn()).isEmpty();
     }
 
@@ -197,7 +195,7 @@ class ReaderGroupsIT {
         assertThat(label()).isEqualTo("readers");
         backend.release(writer);
         readers.holdBackReaders(request());
-        token(readers.tryAcquireRead(request()));
+        token(readers.tryAcquire(request()));
     }
 
     private LockRequest request() {

@@ -12,12 +12,12 @@ import io.polylock.servers.RedisFaults;
 import io.polylock.servers.RedisServer;
 import io.polylock.servers.RedisServerOptions;
 import io.polylock.servers.testing.JedisClients;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
 import io.polylock.spi.QuorumMember;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.Vote;
 import io.polylock.tck.FaultInjector;
 import java.time.Duration;
@@ -117,24 +117,24 @@ class RetentionIT {
 
     @Test
     void theKeyOutlastsTheLastReaderByTheRetention() {
-        ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+        Readers readers = new Readers(backend);
         FaultInjector faults = RedisFaults.on(server, kind);
         LockRequest other = fresh("job", Duration.ofMinutes(2)).withAnswerWithin(request.answerWithin());
-        long token = token(readers.tryAcquireRead(request));
+        long token = token(readers.tryAcquire(request));
         for (int i = 0; i < 5; i++) {
             faults.jumpClock(Duration.ofMinutes(4));
-            assertThat(readers.renewRead(request)).isEqualTo(Ownership.HELD);
+            assertThat(readers.renew(request)).isEqualTo(Ownership.HELD);
         }
         assertThat(secondsLeft()).isBetween(340L, 370L);
 
-        assertThat(token(readers.tryAcquireRead(other))).isEqualTo(token);
+        assertThat(token(readers.tryAcquire(other))).isEqualTo(token);
         readers.holdBackReaders(other.withTtl(Duration.ofSeconds(2)));
         assertThat(secondsLeft()).isBetween(330L, 370L);
 
-        readers.releaseRead(request);
+        readers.release(request);
         assertThat(secondsLeft()).isBetween(150L, 180L);
 
-        readers.releaseRead(other);
+        readers.release(other);
         assertThat(secondsLeft()).isBetween(30L, 60L);
     }
 

@@ -110,7 +110,7 @@ public final class LeaseExtender {
             LockRequest request = lease.request().withTtl(options.requestTtl()).withAnswerWithin(timeLimit);
             Validity validity = Validity.startingNow(context.clock(), request.ttl(), context.settings());
             lease.extensionSent(request);
-            Ownership found = context.store().renew(request);
+            Ownership found = context.store().backend().renew(request);
             if (found == Ownership.HELD) {
                 lease.extended(options, validity);
             } else {

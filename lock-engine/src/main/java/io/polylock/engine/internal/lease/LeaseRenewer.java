@@ -54,7 +54,7 @@ final class LeaseRenewer {
 
     /** The number of leases like this one that may share a request. */
     int maxBatch(ActiveLease lease) {
-        return context.store().batchRenewal(lease.slot().mode()).isPresent()
+        return context.store().batchRenewal().isPresent()
                 ? context.settings().renewal().maxBatch()
                 : 1;
     }

@@ -257,8 +257,7 @@ public final class RenewalScheduler {
     private synchronized RenewalQueue queue(String server, BatchKey key, TimeLimit timeLimit) {
         int magnitude =
                 Math.min(key.intervalMagnitude, magnitude(context.answerWithin().toNanos()));
-        String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "")
-                + (context.store().isSeparate(key.mode) ? "separate-" : "") + magnitude;
+        String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "") + magnitude;
         Executor threads = pools.computeIfAbsent(
                 List.of(server, name),
                 _ -> context.workers().lane(name, context.settings().threads().renewals()));

@@ -209,7 +209,7 @@ public final class SlotSearch {
     /** The slots on the server of the next one, so that the probe waits for no other server. */
     private List<Slot> slotsToProbe() {
         Store store = sender.store();
-        if (store.batchRenewal(options.mode()).isEmpty()) {
+        if (store.batchRenewal().isEmpty()) {
             return List.of();
         }
         String server = store.serverOf(next.storedName());
@@ -248,7 +248,7 @@ public final class SlotSearch {
         List<LockRequest> requests = slots.stream()
                 .map(slot -> new LockRequest(slot.storedName(), newOwner, "", options.requestTtl(), rest))
                 .toList();
-        return sender.store().batchRenewal(options.mode()).orElseThrow().probeAll(requests);
+        return sender.store().batchRenewal().orElseThrow().probeAll(requests);
     }
 
     private void skipOwned(List<Slot> slots, List<RenewResult> results) {

@@ -35,16 +35,17 @@ public final class RequestSender {
     }
 
     public CompletableFuture<Acquisition> tryAcquire(Slot slot, LockRequest request) {
-        return send(slot, async -> async.tryAcquire(request), () -> store.tryAcquire(request));
+        return send(
+                slot, async -> async.tryAcquire(request), () -> store.backend().tryAcquire(request));
     }
 
     public CompletableFuture<Ownership> release(Slot slot, LockRequest request) {
-        return send(slot, async -> async.release(request), () -> store.release(request));
+        return send(slot, async -> async.release(request), () -> store.backend().release(request));
     }
 
     private <T> CompletableFuture<T> send(
             Slot slot, Function<AsyncRequests, CompletionStage<T>> nonBlocking, Supplier<T> blocking) {
-        Optional<AsyncRequests> async = store.asyncRequests(slot.mode());
+        Optional<AsyncRequests> async = store.asyncRequests();
         return requestThreads.isPresent() && async.isPresent()
                 ? Futures.started(() -> nonBlocking.apply(async.get()))
                 : call(slot, blocking);

@@ -119,7 +119,7 @@ public final class ServerLimiters {
 
     private RequestLimiter limiterOf(Slot slot) {
         String server = store.serverOf(slot.storedName());
-        return store.asyncRequests(slot.mode()).isPresent()
+        return store.asyncRequests().isPresent()
                 ? limiters.computeIfAbsent(server, newLimiter)
                 : blockingLimiters.computeIfAbsent(server, newBlockingLimiter);
     }

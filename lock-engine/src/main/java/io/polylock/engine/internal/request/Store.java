@@ -3,16 +3,12 @@ package io.polylock.engine.internal.request;
 
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
-import io.polylock.LockMode;
 import io.polylock.engine.internal.support.SafeLog;
-import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import io.polylock.spi.ResendingClient;
 import io.polylock.spi.Sharding;
@@ -20,12 +16,8 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiFunction;
 
-/**
- * The operations of a backend for requests of any mode. Only this class knows that a backend may serve its readers apart from its other
- * operations. Thread-safe.
- */
+/** A backend, with the features that decide how the engine sends its requests. Thread-safe. */
 public final class Store {
 
     static final String UNKNOWN_SERVER = "";
@@ -34,7 +26,6 @@ public final class Store {
     private final Optional<AsyncRequests> asyncRequests;
     private final Optional<BatchRenewal> batchRenewal;
     private final Optional<Sharding> sharding;
-    private final Optional<ReadLeases> separateReaders;
 
     /** Ignores the asynchronous requests that a wrapper only passes on, because they would bypass it. */
     @SuppressWarnings("ReferenceEquality")
@@ -43,28 +34,20 @@ public final class Store {
         this.asyncRequests = backend.feature(AsyncRequests.class).filter(feature -> feature.backend() == backend);
         this.batchRenewal = backend.feature(BatchRenewal.class);
         this.sharding = backend.feature(Sharding.class);
-        this.separateReaders = backend.feature(ReadLeases.class).filter(feature -> !feature.usesOperationsOf(backend));
     }
 
     public LockBackend backend() {
         return backend;
     }
 
-    Acquisition tryAcquire(LockRequest request) {
-        return send(request, LockBackend::tryAcquire, ReadLeases::tryAcquireRead);
-    }
-
-    public Ownership renew(LockRequest request) {
-        return send(request, LockBackend::renew, ReadLeases::renewRead);
-    }
-
-    /** Sends several requests only if their mode has {@link #batchRenewal}. */
+    /** Sends several requests only if the backend has {@link #batchRenewal}. */
     public List<RenewResult> renewAll(List<LockRequest> requests) {
         if (requests.size() <= 1) {
-            return requests.isEmpty() ? List.of() : List.of(new RenewResult.Answered(renew(requests.get(0))));
+            return requests.isEmpty()
+                    ? List.of()
+                    : List.of(new RenewResult.Answered(backend.renew(requests.getFirst())));
         }
-        List<RenewResult> results =
-                batchRenewal(requests.get(0).mode()).orElseThrow().renewAll(requests);
+        List<RenewResult> results = batchRenewal.orElseThrow().renewAll(requests);
         if (results.size() != requests.size()) {
             throw new LockBackendException(
                     Outcome.UNKNOWN,
@@ -73,31 +56,12 @@ public final class Store {
         return results;
     }
 
-    Ownership release(LockRequest request) {
-        return send(request, LockBackend::release, ReadLeases::releaseRead);
+    public Optional<AsyncRequests> asyncRequests() {
+        return asyncRequests;
     }
 
-    /** Separate operations get no mode, because they may pass the request on to a backend that would apply it. */
-    private <T> T send(
-            LockRequest request,
-            BiFunction<LockBackend, LockRequest, T> operation,
-            BiFunction<ReadLeases, LockRequest, T> separateOperation) {
-        return isSeparate(request.mode())
-                ? separateOperation.apply(separateReaders.orElseThrow(), request.withMode(LockMode.WRITE))
-                : operation.apply(backend, request);
-    }
-
-    /** Returns whether the requests of a mode have operations of their own, which block and have no batches. */
-    public boolean isSeparate(LockMode mode) {
-        return mode == LockMode.READ && separateReaders.isPresent();
-    }
-
-    public Optional<AsyncRequests> asyncRequests(LockMode mode) {
-        return isSeparate(mode) ? Optional.empty() : asyncRequests;
-    }
-
-    public Optional<BatchRenewal> batchRenewal(LockMode mode) {
-        return isSeparate(mode) ? Optional.empty() : batchRenewal;
+    public Optional<BatchRenewal> batchRenewal() {
+        return batchRenewal;
     }
 
     /** Wraps an exception that a backend must not throw. */

@@ -3,7 +3,6 @@ package io.polylock.engine.internal.undo;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockEvent.UndoStep;
-import io.polylock.LockMode;
 import io.polylock.engine.internal.common.Durations;
 import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.engine.internal.common.Slot;
@@ -88,7 +87,7 @@ public final class UndoQueue {
         this.eventPublisher = eventPublisher;
         this.warnings = warnings;
         // A blocking release moves to a request thread anyway.
-        Executor starter = sender.store().asyncRequests(LockMode.WRITE).isPresent() ? threads : Runnable::run;
+        Executor starter = sender.store().asyncRequests().isPresent() ? threads : Runnable::run;
         this.limiters = new ServerLimiters(
                 sender.store(),
                 (server, unassigned) -> answeringServers.contains(server) ? MOST_TOGETHER : 1,

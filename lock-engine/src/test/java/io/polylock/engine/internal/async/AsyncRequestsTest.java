@@ -47,7 +47,11 @@ class AsyncRequestsTest {
     private LockManager open(LockBackend on) {
         return LockManager.of(
                 on,
-                new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, clock, List.of())
+                ManagerOptions.DEFAULTS
+                        .withLabel("me")
+                        .withAnswerWithin(EngineFixture.TIMEOUT)
+                        .withCloseGrace(EngineFixture.CLOSE_GRACE)
+                        .withClock(clock)
                         .withConnectWithin(Duration.ZERO));
     }
 

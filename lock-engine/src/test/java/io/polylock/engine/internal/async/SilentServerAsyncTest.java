@@ -41,7 +41,11 @@ class SilentServerAsyncTest {
             DelegatingBackend.withFeature(store, Sharding.class, name -> topology.serverOf(name)), fixture.clock);
     private final LockManager manager = LockManager.of(
             backend,
-            new ManagerOptions("me", EngineFixture.TIMEOUT, EngineFixture.CLOSE_GRACE, fixture.clock, List.of())
+            ManagerOptions.DEFAULTS
+                    .withLabel("me")
+                    .withAnswerWithin(EngineFixture.TIMEOUT)
+                    .withCloseGrace(EngineFixture.CLOSE_GRACE)
+                    .withClock(fixture.clock)
                     .withConnectWithin(Duration.ZERO));
 
     @BeforeEach

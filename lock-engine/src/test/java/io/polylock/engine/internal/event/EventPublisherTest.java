@@ -81,13 +81,13 @@ class EventPublisherTest {
 
     @Test
     void anEventThatATestCreatesNeedsNoIdentifier() {
-        assertThat(new LockEvent.Acquired("a", Duration.ZERO, WokenBy.POLL, OptionalLong.of(1)).leaseId())
+        assertThat(new LockEvent.Acquired("a", Duration.ZERO, WokenBy.POLL, OptionalLong.of(1), 1).leaseId())
                 .isZero();
-        assertThat(new LockEvent.Renewed("a", Duration.ZERO))
+        assertThat(new LockEvent.Renewed("a", Duration.ZERO, Duration.ZERO, 1))
                 .isEqualTo(new LockEvent.Renewed("a", Duration.ZERO, Duration.ZERO, 0));
-        assertThat(new LockEvent.Lost("a", LossCause.TAKEN, Duration.ZERO).leaseId())
+        assertThat(new LockEvent.Lost("a", LossCause.TAKEN, Duration.ZERO, 1).leaseId())
                 .isZero();
-        assertThat(new LockEvent.Released("a", ReleaseOutcome.RELEASED, Duration.ZERO).leaseId())
+        assertThat(new LockEvent.Released("a", ReleaseOutcome.RELEASED, Duration.ZERO, 1).leaseId())
                 .isZero();
     }
 

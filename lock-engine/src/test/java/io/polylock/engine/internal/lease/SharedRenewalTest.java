@@ -319,8 +319,11 @@ class SharedRenewalTest {
             engineFixture.blockFor(Duration.ofHours(1));
             throw ScriptedBackend.noAnswer();
         });
-        ManagerOptions options =
-                new ManagerOptions("other", EngineFixture.TIMEOUT, Duration.ZERO, engineFixture.clock, List.of());
+        ManagerOptions options = ManagerOptions.DEFAULTS
+                .withLabel("other")
+                .withAnswerWithin(EngineFixture.TIMEOUT)
+                .withCloseGrace(Duration.ZERO)
+                .withClock(engineFixture.clock);
         try (LockManager healthy = LockManager.of(MemoryLockBackend.of(engineFixture.store), options)) {
             Lease other = healthy.lock("other").tryAcquire().orElseThrow();
             engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(3));

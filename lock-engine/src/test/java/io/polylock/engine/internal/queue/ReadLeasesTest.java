@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests of readers and writers in one manager, with the requests that they send. The backend has separate operations for readers. */
+/** Tests of readers and writers in one manager, with the requests that they send. */
 class ReadLeasesTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -308,8 +308,8 @@ class ReadLeasesTest {
             CompletableFuture<Lease> writer = polling.startWaiter(MINUTE);
             polling.clock.advance(Duration.ofSeconds(10));
             var _ = polling.otherClient.release(other);
-            ReadLeases others = polling.otherClient.feature(ReadLeases.class).orElseThrow();
-            assertThat(others.tryAcquireRead(other)).isInstanceOf(Acquisition.Granted.class);
+            assertThat(polling.otherClient.tryAcquire(other.withMode(LockMode.READ)))
+                    .isInstanceOf(Acquisition.Granted.class);
             polling.run(() -> {
                 while (!reader.isDone()) {
                     polling.blockFor(Duration.ofMillis(1));
@@ -318,7 +318,8 @@ class ReadLeasesTest {
             });
             polling.clock.advance(Duration.ZERO);
 
-            assertThat(others.releaseRead(other)).isEqualTo(Ownership.HELD);
+            assertThat(polling.otherClient.release(other.withMode(LockMode.READ)))
+                    .isEqualTo(Ownership.HELD);
             polling.clock.advance(Duration.ofMillis(100));
 
             assertThat(writer).isCompleted();

@@ -75,7 +75,8 @@ class TimeoutCauseTest {
 
     private void addReadersOfOtherClient(int count) {
         for (int i = 0; i < count; i++) {
-            assertThat(otherReaders.tryAcquireRead(otherRequest())).isInstanceOf(Acquisition.Granted.class);
+            assertThat(fixture.otherClient.tryAcquire(otherRequest().withMode(LockMode.READ)))
+                    .isInstanceOf(Acquisition.Granted.class);
         }
     }
 

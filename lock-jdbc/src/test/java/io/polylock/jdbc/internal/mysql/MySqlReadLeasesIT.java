@@ -17,6 +17,7 @@ import io.polylock.jdbc.internal.mysql.sql.LockRow;
 import io.polylock.jdbc.internal.mysql.sql.MySqlStatements;
 import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
@@ -24,7 +25,6 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.support.BackendThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,26 +58,26 @@ class MySqlReadLeasesIT {
 
     @Test
     void writesTheseRows() throws SQLException {
-        ReadLeases readers = withStoppedClock().readers();
+        Readers readers = withStoppedClock().readers();
 
-        token(readers.tryAcquireRead(first));
+        token(readers.tryAcquire(first));
         assertThat(DATABASE.row(ROW))
                 .isEqualTo("01234567 shared 0 readers 1800000000000000 1800000030000000 0 [" + FIRST
                         + "=1800000030000000 ]");
 
-        token(readers.tryAcquireRead(second));
-        readers.renewRead(first.withTtl(Duration.ofSeconds(40)));
+        token(readers.tryAcquire(second));
+        readers.renew(first.withTtl(Duration.ofSeconds(40)));
         readers.holdBackReaders(second.withTtl(Duration.ofSeconds(2)));
         assertThat(DATABASE.row(ROW))
                 .isEqualTo("01234567 shared 1800000002000000 readers 1800000000000000 1800000060000001 0 [" + SECOND
                         + "=1800000060000000 " + FIRST + "=1800000040000000 ]");
 
-        readers.releaseRead(second);
+        readers.release(second);
         assertThat(DATABASE.row(ROW))
                 .isEqualTo("01234567 shared 1800000002000000 readers 1800000000000000 1800000040000000 0 [" + FIRST
                         + "=1800000040000000 ]");
 
-        readers.releaseRead(first);
+        readers.release(first);
         assertThat(DATABASE.row(ROW)).isEqualTo("01234567 shared 1800000002000000 readers 1800000000000000 0 0 []");
     }
 
@@ -87,9 +87,9 @@ class MySqlReadLeasesIT {
         ReaderScenarios scenarios = withStoppedClock();
 
         assertThat(scenarios.label()).isEqualTo("readers (1)");
-        assertThat(scenarios.readers().renewRead(second)).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(token(scenarios.readers().tryAcquireRead(first))).isEqualTo(1700000000000000L);
-        assertThat(scenarios.readers().releaseRead(first)).isEqualTo(Ownership.HELD);
+        assertThat(scenarios.readers().renew(second)).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(token(scenarios.readers().tryAcquire(first))).isEqualTo(1700000000000000L);
+        assertThat(scenarios.readers().release(first)).isEqualTo(Ownership.HELD);
         assertThat(DATABASE.row(ROW)).isEqualTo("aabbccdd shared 0 readers 1700000000000000 0 0 []");
     }
 
@@ -102,20 +102,19 @@ class MySqlReadLeasesIT {
                 label = IF(expires <= $NOW, 'old', label), owner = IF(expires <= $NOW, '$OWNER', owner),
                 expires = IF(expires <= $NOW OR owner = '$OWNER', GREATEST(expires + 1, $NOW + 60000000), expires)""".replace("$NOW", Database.NOW).replace("$OWNER", FIRST);
         ReaderScenarios scenarios = scenarios("");
-        ReadLeases readers = scenarios.readers();
-        token(readers.tryAcquireRead(first));
+        Readers readers = scenarios.readers();
+        token(readers.tryAcquire(first));
         readers.holdBackReaders(second);
         DATABASE.execute(acquire);
         assertThat(scenarios.label()).isEqualTo("readers (1)");
 
         DATABASE.execute("UPDATE polylock SET expires = 0; " + acquire);
 
-        assertThat(List.of(readers.renewRead(first), readers.releaseRead(first)))
-                .containsOnly(Ownership.OTHER_OWNER);
-        contended(readers.tryAcquireRead(first));
+        assertThat(List.of(readers.renew(first), readers.release(first))).containsOnly(Ownership.OTHER_OWNER);
+        contended(readers.tryAcquire(first));
         assertThat(scenarios.label()).isEqualTo("old");
         DATABASE.execute("UPDATE polylock SET expires = 0");
-        token(readers.tryAcquireRead(second));
+        token(readers.tryAcquire(second));
         assertThat(scenarios.label()).isEqualTo("readers (1)");
     }
 
@@ -126,7 +125,7 @@ class MySqlReadLeasesIT {
         ReaderScenarios scenarios = scenarios("");
         Inspection inspection = scenarios.backend().feature(Inspection.class).orElseThrow();
 
-        LockBackendException refusal = failure(() -> scenarios.readers().tryAcquireRead(first));
+        LockBackendException refusal = failure(() -> scenarios.readers().tryAcquire(first));
 
         String statement = "ALTER TABLE `polylock`.`polylock` " + remedy + " COLUMN readers MEDIUMBLOB";
         assertThat(refusal.outcome()).isEqualTo(Outcome.REFUSED);
@@ -146,10 +145,10 @@ class MySqlReadLeasesIT {
     void aReadCostsTwoRoundTripsAndFourBesideAnotherReader() {
         ServerProxy proxy = DATABASE.closeLater(ServerProxy.to(DATABASE.server()));
         LockBackend backend = DATABASE.open(proxy.url() + "&polylock.pool=1");
-        ReadLeases readers = new ReaderScenarios(backend, "a").readers();
+        Readers readers = new ReaderScenarios(backend, "a").readers();
         Runnable read = () -> {
-            token(readers.tryAcquireRead(second));
-            assertThat(readers.releaseRead(second)).isEqualTo(Ownership.HELD);
+            token(readers.tryAcquire(second));
+            assertThat(readers.release(second)).isEqualTo(Ownership.HELD);
         };
         Runnable write = () -> {
             token(backend.tryAcquire(second));
@@ -158,9 +157,9 @@ class MySqlReadLeasesIT {
 
         assertRoundTrips(proxy, write, 2);
         assertRoundTrips(proxy, read, 2);
-        token(readers.tryAcquireRead(first));
+        token(readers.tryAcquire(first));
         assertRoundTrips(proxy, read, 4);
-        readers.renewRead(first.withTtl(Duration.ofHours(1)));
+        readers.renew(first.withTtl(Duration.ofHours(1)));
         assertRoundTrips(proxy, read, 3);
     }
 
@@ -212,7 +211,7 @@ class MySqlReadLeasesIT {
             timed.update(connection, statements.forReaders().compact(before));
         }
 
-        assertThat(scenarios.readers().renewRead(first)).isEqualTo(Ownership.HELD);
+        assertThat(scenarios.readers().renew(first)).isEqualTo(Ownership.HELD);
     }
 
     @Test
@@ -228,12 +227,12 @@ class MySqlReadLeasesIT {
     @Test
     void aReleaseSucceedsIfItsCompactionFails() {
         ReaderScenarios scenarios = scenarios("");
-        token(scenarios.readers().tryAcquireRead(first));
-        token(scenarios.readers().tryAcquireRead(second));
+        token(scenarios.readers().tryAcquire(first));
+        token(scenarios.readers().tryAcquire(second));
         DATABASE.execute(
                 "ALTER TABLE polylock ADD CHECK (expires >= " + DATABASE.number("SELECT expires FROM polylock") + ")");
 
-        assertThat(scenarios.readers().releaseRead(second)).isEqualTo(Ownership.HELD);
+        assertThat(scenarios.readers().release(second)).isEqualTo(Ownership.HELD);
 
         assertThat(scenarios.label()).isEqualTo("readers (1)");
     }

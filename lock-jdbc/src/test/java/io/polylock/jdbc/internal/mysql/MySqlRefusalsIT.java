@@ -12,12 +12,12 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.jdbc.Internals;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.ReaderScenarios;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.BatchRenewal;
 import io.polylock.spi.Inspection;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.RenewResult;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -140,7 +140,7 @@ class MySqlRefusalsIT {
             JdbcLockBackend backend = DATABASE.open(url);
             LockRequest lease = fresh("a").withAnswerWithin(Database.PATIENCE);
             token(backend.tryAcquire(lease));
-            ReadLeases readers = backend.feature(ReadLeases.class).orElseThrow();
+            Readers readers = new Readers(backend);
             DATABASE.execute("SET GLOBAL read_only = ON");
 
             assertFails(backend, Outcome.NOT_APPLIED, "is read-only");
@@ -148,9 +148,9 @@ class MySqlRefusalsIT {
                     () -> backend.renew(lease),
                     () -> backend.release(lease),
                     () -> backend.renew(fresh("absent")),
-                    () -> readers.tryAcquireRead(lease),
-                    () -> readers.renewRead(lease),
-                    () -> readers.releaseRead(lease),
+                    () -> readers.tryAcquire(lease),
+                    () -> readers.renew(lease),
+                    () -> readers.release(lease),
                     () -> readers.holdBackReaders(lease),
                     () -> backend.feature(Inspection.class).orElseThrow().inspect(lease.name(), Database.PATIENCE))) {
                 assertThat(failure(request)).hasMessageContaining("is read-only");

@@ -193,7 +193,7 @@ class MigrationIT {
     @Test
     void readersAreRefusedUntilTheLastStep() throws IOException {
         ReaderScenarios scenarios = new ReaderScenarios(backend, NAME);
-        LockBackendException refusal = failure(() -> scenarios.readers().tryAcquireRead(fresh(NAME)));
+        LockBackendException refusal = failure(() -> scenarios.readers().tryAcquire(fresh(NAME)));
         assertThat(refusal.outcome()).isEqualTo(LockBackendException.Outcome.REFUSED);
         assertThat(refusal).hasMessageEndingWith("\nALTER TABLE \"public\".\"polylock\" ALTER owner TYPE text");
 

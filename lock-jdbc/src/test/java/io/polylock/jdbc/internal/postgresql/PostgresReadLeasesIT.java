@@ -13,11 +13,11 @@ import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.ReaderScenarios;
 import io.polylock.servers.PostgresServer;
 import io.polylock.servers.ServerProxy;
+import io.polylock.servers.testing.Readers;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.DriverManager;
@@ -53,7 +53,7 @@ class PostgresReadLeasesIT {
     private final ServerProxy proxy = ServerProxy.to(SERVER);
     private final LockBackend backend = PatientUrl.backend(SERVER.url());
     private final ReaderScenarios scenarios = new ReaderScenarios(backend, NAME);
-    private final ReadLeases readers = scenarios.readers();
+    private final Readers readers = scenarios.readers();
     private final LockRequest first =
             by(OwnerToken.of(FIRST), NAME, Duration.ofHours(1)).withAnswerWithin(PATIENCE);
     private final LockRequest second =
@@ -76,24 +76,24 @@ class PostgresReadLeasesIT {
 
     @Test
     void writesTheseRows() {
-        long token = token(readers.tryAcquireRead(first));
+        long token = token(readers.tryAcquire(first));
         long end = micros("acquired_at") + 3_600_000_000L;
         String entry = " 0123456789abcdef0123456789abcdef=" + end;
         assertThat(admin.ask("SELECT concat_ws(', ', owner, label, token) FROM public.polylock"))
                 .isEqualTo("01234567 shared 0000000000000000" + entry + ", readers, " + token);
         assertThat(micros("expires_at")).isEqualTo(end);
 
-        token(readers.tryAcquireRead(second));
+        token(readers.tryAcquire(second));
         assertThat(owner())
                 .isEqualTo("01234567 shared 0000000000000000" + entry + " fedcba9876543210fedcba9876543210="
                         + micros("expires_at"));
 
-        readers.releaseRead(second);
+        readers.release(second);
         readers.holdBackReaders(second);
         assertThat(owner()).matches("01234567 shared [1-9][0-9]{15}" + entry);
         assertThat(micros("expires_at")).isEqualTo(end);
 
-        readers.releaseRead(first);
+        readers.release(first);
         assertThat(owner()).matches("01234567 shared [1-9][0-9]{15}");
         assertThat(scenarios.label()).isEqualTo("free");
     }
@@ -104,11 +104,11 @@ class PostgresReadLeasesIT {
                 "aabbccdd shared 0000000000000000 0123456789abcdef0123456789abcdef=4000000000000000 fedcba9876543210fedcba9876543210=1000000000000000");
 
         assertThat(scenarios.label()).isEqualTo("readers (1)");
-        assertThat(readers.renewRead(second)).isEqualTo(Ownership.OTHER_OWNER);
-        assertThat(token(readers.tryAcquireRead(first))).isEqualTo(7);
+        assertThat(readers.renew(second)).isEqualTo(Ownership.OTHER_OWNER);
+        assertThat(token(readers.tryAcquire(first))).isEqualTo(7);
         assertThat(owner())
                 .isEqualTo("aabbccdd shared 0000000000000000 0123456789abcdef0123456789abcdef=4000000000000000");
-        assertThat(readers.releaseRead(first)).isEqualTo(Ownership.HELD);
+        assertThat(readers.release(first)).isEqualTo(Ownership.HELD);
         assertThat(owner()).isEqualTo("null");
     }
 
@@ -118,25 +118,24 @@ class PostgresReadLeasesIT {
 
         readers.holdBackReaders(first);
 
-        assertThat(contended(readers.tryAcquireRead(first)).freeIn().orElseThrow())
-                .isGreaterThan(Duration.ofDays(1));
+        assertThat(contended(readers.tryAcquire(first)).freeIn().orElseThrow()).isGreaterThan(Duration.ofDays(1));
         assertThat(contended(backend.tryAcquire(first)).freeIn()).isPresent();
         assertThat(owner()).isEqualTo("worker-1 shared pool");
     }
 
     @Test
     void aClientOfFormat1IsExcludedUntilTheGroupEndsAndThenWoken() throws SQLException {
-        token(readers.tryAcquireRead(first));
-        token(readers.tryAcquireRead(second));
+        token(readers.tryAcquire(first));
+        token(readers.tryAcquire(second));
         readers.holdBackReaders(first);
         format1.waitForRelease();
         admin.run("UPDATE public.polylock SET waiters = '1 gone'::text || waiters");
         assertThat(List.of(format1.renewForTwoHours(FIRST), format1.release(FIRST)))
                 .containsOnly("f");
-        readers.releaseRead(first);
+        readers.release(first);
         assertThat(format1.acquire(FIRST)).isEmpty();
 
-        readers.releaseRead(second);
+        readers.release(second);
 
         assertThat(format1.session().connection().unwrap(PGConnection.class).getNotifications(10_000))
                 .extracting(PGNotification::getParameter)
@@ -146,7 +145,7 @@ class PostgresReadLeasesIT {
                 .doesNotContain("gone");
         assertThat(format1.acquire(FIRST)).isEqualTo(FIRST);
         assertThat(format1.release(FIRST)).isEqualTo("t");
-        token(readers.tryAcquireRead(second));
+        token(readers.tryAcquire(second));
     }
 
     @Test
@@ -165,15 +164,15 @@ class PostgresReadLeasesIT {
     }
 
     private void sendTenRequests(LockBackend backend) {
-        ReadLeases readers = new ReaderScenarios(backend, NAME).readers();
-        token(readers.tryAcquireRead(first));
-        token(readers.tryAcquireRead(second));
-        readers.renewRead(second);
-        readers.releaseRead(second);
+        Readers readers = new ReaderScenarios(backend, NAME).readers();
+        token(readers.tryAcquire(first));
+        token(readers.tryAcquire(second));
+        readers.renew(second);
+        readers.release(second);
         contended(backend.tryAcquire(second));
         readers.holdBackReaders(second);
-        contended(readers.tryAcquireRead(second));
-        readers.releaseRead(first);
+        contended(readers.tryAcquire(second));
+        readers.release(first);
         token(backend.tryAcquire(second));
         backend.release(second);
     }
@@ -242,10 +241,10 @@ class PostgresReadLeasesIT {
 
     @Test
     void aColumnThatIsShortenedLaterIsRefused() {
-        token(readers.tryAcquireRead(first));
+        token(readers.tryAcquire(first));
         admin.run("ALTER TABLE public.polylock ALTER owner TYPE varchar(100)");
 
-        assertThat(failure(() -> readers.tryAcquireRead(second)))
+        assertThat(failure(() -> readers.tryAcquire(second)))
                 .hasMessageContaining("too short")
                 .extracting("outcome")
                 .isEqualTo(Outcome.REFUSED);

@@ -8,7 +8,6 @@ import io.polylock.spi.Acquisition;
 import io.polylock.spi.AsyncRequests;
 import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,10 +45,6 @@ public final class RedisAsyncRequests implements AsyncRequests {
     @Override
     public CompletionStage<Ownership> release(LockRequest request) {
         return submit(all -> all.release(request));
-    }
-
-    public CompletionStage<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
-        return submit(all -> all.handOver(giver, heir));
     }
 
     /** Sends any operation. Every failure is reported by the stage. */

@@ -155,12 +155,8 @@ public final class FaultyBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return acquiring(request, backend::tryAcquire);
-    }
-
-    private Acquisition acquiring(LockRequest request, Function<LockRequest, Acquisition> operation) {
         acquires.incrementAndGet();
-        return onAcquire.around(() -> recordingFailure(request, operation));
+        return onAcquire.around(() -> recordingFailure(request, backend::tryAcquire));
     }
 
     private <T> T recordingFailure(LockRequest request, Function<LockRequest, T> operation) {
@@ -231,12 +227,8 @@ public final class FaultyBackend implements LockBackend {
 
     @Override
     public Ownership release(LockRequest request) {
-        return releasing(() -> backend.release(request));
-    }
-
-    private Ownership releasing(Supplier<Ownership> request) {
         releases.incrementAndGet();
-        Ownership answer = onRelease.around(request);
+        Ownership answer = onRelease.around(() -> backend.release(request));
         answeredReleases.incrementAndGet();
         return answer;
     }
@@ -281,32 +273,8 @@ public final class FaultyBackend implements LockBackend {
         };
     }
 
-    /** Readers take the same path through the manager as without this wrapper. */
     private ReadLeases withFaults(ReadLeases feature) {
-        if (feature.usesOperationsOf(backend)) {
-            return ReadLeases.of(this, request -> holdingBack(feature, request));
-        }
-        return new ReadLeases() {
-            @Override
-            public Acquisition tryAcquireRead(LockRequest request) {
-                return acquiring(request, feature::tryAcquireRead);
-            }
-
-            @Override
-            public Ownership renewRead(LockRequest request) {
-                return renewing(() -> feature.renewRead(request));
-            }
-
-            @Override
-            public Ownership releaseRead(LockRequest request) {
-                return releasing(() -> feature.releaseRead(request));
-            }
-
-            @Override
-            public void holdBackReaders(LockRequest request) {
-                holdingBack(feature, request);
-            }
-        };
+        return ReadLeases.of(this, request -> holdingBack(feature, request));
     }
 
     /** Holding back readers is a part of acquiring, and has its fault. */

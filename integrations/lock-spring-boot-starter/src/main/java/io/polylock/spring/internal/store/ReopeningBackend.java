@@ -10,7 +10,6 @@ import io.polylock.spi.LockBackend;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ReadLeases;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -121,11 +120,6 @@ final class ReopeningBackend implements LockBackend {
             }
             if (method.getReturnType() == LockBackend.class) {
                 return this;
-            }
-            if (type == ReadLeases.class && method.getName().equals("usesOperationsOf")) {
-                LockBackend backend = current;
-                return arguments[0] == this
-                        && backend.feature(ReadLeases.class).orElseThrow().usesOperationsOf(backend);
             }
             return send(backend ->
                     ReflectionUtils.invokeMethod(method, backend.feature(type).orElseThrow(), arguments));

@@ -325,7 +325,7 @@ public abstract class AsyncRequestRules extends WaitingRuleGroup {
     void arq7_acquiresStarveNoHolder() {
         LockBackend backend = environment().backend();
         AsyncRequests async = async(backend);
-        requireSharedRequestsForLeaseKind(backend);
+        requireLeaseKind(backend);
         LockRequest first = newRequest();
         LockRequest second = newRequest();
         List.of(first, second).forEach(holder -> assertGranted(backend.tryAcquire(holder)));

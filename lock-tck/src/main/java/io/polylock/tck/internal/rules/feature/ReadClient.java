@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.polylock.LockMode;
 import io.polylock.spi.Acquisition;
 import io.polylock.spi.Holder;
 import io.polylock.spi.Inspection;
@@ -35,6 +36,18 @@ final class ReadClient {
         this.reads = environment.feature(backend, ReadLeases.class);
     }
 
+    Acquisition tryAcquireAsReader(LockRequest request) {
+        return backend.tryAcquire(request.withMode(LockMode.READ));
+    }
+
+    Ownership renewAsReader(LockRequest request) {
+        return backend.renew(request.withMode(LockMode.READ));
+    }
+
+    Ownership releaseAsReader(LockRequest request) {
+        return backend.release(request.withMode(LockMode.READ));
+    }
+
     /** Adds a reader whose TTL does not end during the rule, and returns its request. */
     LockRequest read(String name) {
         return read(name, TestTime.LONG_TTL);
@@ -50,14 +63,14 @@ final class ReadClient {
     OptionalLong grant(LockRequest reader) {
         return assertInstanceOf(
                         Acquisition.Granted.class,
-                        reads.tryAcquireRead(reader),
+                        tryAcquireAsReader(reader),
                         "no writer holds the lock or keeps this reader out, so it must be granted")
                 .fencingToken();
     }
 
     /** Asks as a new reader. */
     Acquisition tryRead(String name) {
-        return reads.tryAcquireRead(environment.request(name, TestTime.LONG_TTL));
+        return tryAcquireAsReader(environment.request(name, TestTime.LONG_TTL));
     }
 
     /** Asks as a new writer. */
@@ -77,18 +90,18 @@ final class ReadClient {
     }
 
     void release(LockRequest member) {
-        RuleGroup.assertHeld(reads.releaseRead(member));
+        RuleGroup.assertHeld(releaseAsReader(member));
     }
 
     /** Checks that a reader is in its group, without extending its TTL. */
     void assertMember(LockRequest reader, String when) {
-        assertEquals(Ownership.HELD, reads.renewRead(reader.withTtl(Duration.ofMillis(10))), "a reader " + when);
+        assertEquals(Ownership.HELD, renewAsReader(reader.withTtl(Duration.ofMillis(10))), "a reader " + when);
     }
 
     /** Checks the answers to a renewal and a release of a reader that is not in the group. */
     void assertNoMember(Ownership expected, LockRequest reader, String what) {
-        assertEquals(expected, reads.renewRead(reader), "the renewal of " + what);
-        assertEquals(expected, reads.releaseRead(reader), "the release of " + what);
+        assertEquals(expected, renewAsReader(reader), "the renewal of " + what);
+        assertEquals(expected, releaseAsReader(reader), "the release of " + what);
     }
 
     void assertFree(String name, String when) {

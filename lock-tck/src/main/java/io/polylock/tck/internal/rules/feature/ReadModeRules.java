@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** RWL: readers in the batches and the asynchronous requests of a backend that declares {@link ReadLeases#of}. */
+/** RWL: readers in the batches and the asynchronous requests of a backend that declares {@link ReadLeases}. */
 @BackendRule
 public abstract class ReadModeRules extends RuleGroup {
 
@@ -43,9 +43,7 @@ public abstract class ReadModeRules extends RuleGroup {
     private static final int MANY = 16;
 
     private ReadClient client() {
-        ReadClient client = new ReadClient(environment());
-        environment().requireReadersByMode(client.backend);
-        return client;
+        return new ReadClient(environment());
     }
 
     private LockRequest reader(String name) {

@@ -171,7 +171,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
         LockRequest writer = acquire(one.backend, name, TestTime.LONG_TTL);
 
         assertRestOfLongTtl(start, other.refusal(name, "beside a writer"), "the time until the writer ends");
-        assertContended(one.reads.tryAcquireRead(writer));
+        assertContended(one.tryAcquireAsReader(writer));
         one.assertNoMember(Ownership.OTHER_OWNER, writer, "a read lease with the owner token of the writer");
         assertTrue(
                 assertContended(other.tryWrite(name)).freeIn().isPresent(),
@@ -182,8 +182,8 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
     private void race(String name, ReadClient one, ReadClient other) {
         List<LockRequest> readers = List.of(request(name), request(name));
         List<Acquisition> answers = together(List.of(
-                () -> one.reads.tryAcquireRead(readers.get(0)),
-                () -> other.reads.tryAcquireRead(readers.get(1)),
+                () -> one.tryAcquireAsReader(readers.get(0)),
+                () -> other.tryAcquireAsReader(readers.get(1)),
                 () -> one.tryWrite(name)));
 
         boolean written = isGranted(answers.get(2));
@@ -209,7 +209,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
 
         time().elapse(ttl.multipliedBy(3).dividedBy(2));
 
-        Ownership late = other.reads.renewRead(dead);
+        Ownership late = other.renewAsReader(dead);
         assertNotEquals(Ownership.HELD, late, "the renewal of a reader after its TTL");
         leases().assertExclusive(List.of(live), other.backend);
         assertEquals(Ownership.OTHER_OWNER, late, "the renewal of a reader after its TTL, while another one reads");
@@ -277,7 +277,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
 
         List<Supplier<Ownership>> releases = Stream.generate(() -> client.read(name))
                 .limit(4)
-                .<Supplier<Ownership>>map(member -> () -> client.reads.releaseRead(member))
+                .<Supplier<Ownership>>map(member -> () -> client.releaseAsReader(member))
                 .toList();
         together(releases).forEach(RuleGroup::assertHeld);
         client.assertFree(name, "after all readers have left at the same moment");
@@ -354,7 +354,7 @@ public abstract class ReadWriteRules extends WaitingRuleGroup {
             List<LockRequest> leaving = List.copyOf(members);
             members.clear();
             LockRequest next = request(queue.name);
-            if (isGranted(client.reads.tryAcquireRead(next))) {
+            if (isGranted(client.tryAcquireAsReader(next))) {
                 members.add(next);
             }
             leaving.forEach(client::release);

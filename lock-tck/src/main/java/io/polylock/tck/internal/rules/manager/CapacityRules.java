@@ -87,9 +87,8 @@ public abstract class CapacityRules extends WaitingRuleGroup {
     @DisplayName(
             "CAP-1 MUST keep 300 leases by renewals that share requests: at most 75 for each server, if the backend has batches")
     void cap1_renewalsShareRequests() {
-        FaultyBackend backend = environment().faultyBackend();
+        FaultyBackend backend = clientForLeaseKind();
         environment().feature(backend, BatchRenewal.class);
-        requireSharedRequestsForLeaseKind(backend);
         LockManager manager = environment().manager(backend);
         Duration ttl = time().scaled(TTL);
         int perLock = Math.min(PER_LOCK, leaseKind().mostHolders());
@@ -186,7 +185,6 @@ public abstract class CapacityRules extends WaitingRuleGroup {
         environment().feature(queue.backend, ReadLeases.class);
         if (callKind() == CallKind.ASYNCHRONOUS) {
             environment().feature(queue.backend, AsyncRequests.class);
-            environment().requireReadersByMode(queue.backend);
         }
         OtherHolder writer = queue.acquireByOtherClient();
         HeldGrants grants = HeldGrants.after(1, time());
