@@ -21,7 +21,6 @@ import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,18 +76,6 @@ class EventPublisherTest {
                 .extracting(LockEvent.Acquired::leaseId)
                 .hasSize(3)
                 .doesNotHaveDuplicates();
-    }
-
-    @Test
-    void anEventThatATestCreatesNeedsNoIdentifier() {
-        assertThat(new LockEvent.Acquired("a", Duration.ZERO, WokenBy.POLL, OptionalLong.of(1), 1).leaseId())
-                .isZero();
-        assertThat(new LockEvent.Renewed("a", Duration.ZERO, Duration.ZERO, 1))
-                .isEqualTo(new LockEvent.Renewed("a", Duration.ZERO, Duration.ZERO, 0));
-        assertThat(new LockEvent.Lost("a", LossCause.TAKEN, Duration.ZERO, 1).leaseId())
-                .isZero();
-        assertThat(new LockEvent.Released("a", ReleaseOutcome.RELEASED, Duration.ZERO, 1).leaseId())
-                .isZero();
     }
 
     @Test

@@ -5,8 +5,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.RecentValues;
 import io.polylock.engine.internal.support.SafeLog;
-import io.polylock.engine.internal.support.SignalSubscriptions;
-import io.polylock.engine.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.mysql.sql.Interest;
 import io.polylock.jdbc.internal.mysql.sql.LockRow;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
@@ -20,6 +18,8 @@ import io.polylock.spi.Ownership;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
 import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.SignalListeners;
+import io.polylock.spi.support.SignalListeners.Subscriber;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ final class PolledSignals implements TableSignals {
     private final Duration interval;
     private final PollPace pace;
     private final RecentValues<Duration> contendedReleases = new RecentValues<>();
-    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final SignalListeners subscriptions = new SignalListeners();
     private final Map<String, LeaseState> seen = new ConcurrentHashMap<>();
     private final Map<String, Deadline> leftToOthers = new ConcurrentHashMap<>();
 
@@ -81,7 +81,7 @@ final class PolledSignals implements TableSignals {
         Objects.requireNonNull(listener, "listener");
         String name = lock.value();
         LeaseState state = LeaseState.of(read(List.of(name), answerWithin), name);
-        Subscriber subscriber = subscriptions.add(name, listener);
+        Subscriber subscriber = subscriptions.subscribe(name, listener);
         seen.put(name, state);
         if (!state.isHeld()) {
             signalInBackground(name);
@@ -154,14 +154,14 @@ final class PolledSignals implements TableSignals {
                 poll(names.subList(from, Math.min(names.size(), from + NAMES_IN_A_STATEMENT)));
             }
             if (lastPollFailed) {
-                subscriptions.gap(name -> true);
+                subscriptions.gap();
             }
             lastPollFailed = false;
         } catch (RuntimeException e) {
             pollFailed(e);
         } finally {
             isScheduled.set(false);
-            if (!subscriptions.locks().isEmpty() || !seen.isEmpty()) {
+            if (!subscriptions.isEmpty() || !seen.isEmpty()) {
                 schedule(lastPollFailed ? interval.plus(PAUSE_AFTER_FAILURE) : pace.next());
             }
         }
@@ -198,7 +198,7 @@ final class PolledSignals implements TableSignals {
     private void pollFailed(RuntimeException failure) {
         SafeLog.log(Level.DEBUG, "a poll for released locks failed", failure);
         if (!lastPollFailed && failure instanceof LockBackendException e && e.outcome() == Outcome.REFUSED) {
-            subscriptions.gap(name -> true);
+            subscriptions.gap();
         }
         lastPollFailed = true;
     }

@@ -6,7 +6,6 @@ import io.polylock.LockBackendException;
 import io.polylock.engine.internal.support.Backoff;
 import io.polylock.engine.internal.support.ExpiringFlag;
 import io.polylock.engine.internal.support.FullHeap;
-import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.internal.driver.LentConnection;
 import io.polylock.jdbc.internal.operation.BorrowedConnection;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
@@ -15,6 +14,7 @@ import io.polylock.jdbc.internal.postgresql.sql.SqlFragments;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.SignalListeners;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -58,7 +58,7 @@ final class NotificationListener implements AutoCloseable {
     private final LockClock.Pause pause;
     private final String clientId;
     private final PostgresErrors errors;
-    private final SignalSubscriptions subscriptions;
+    private final SignalListeners subscriptions;
     private final Handler handler;
 
     /** Set while a proxy is known to be between, so that a subscription does not wait for another attempt to connect. */
@@ -83,7 +83,7 @@ final class NotificationListener implements AutoCloseable {
             BackendThreads threads,
             String clientId,
             PostgresErrors errors,
-            SignalSubscriptions subscriptions,
+            SignalListeners subscriptions,
             Handler handler) {
         this.subscriptions = subscriptions;
         this.source = source;
@@ -175,7 +175,7 @@ final class NotificationListener implements AutoCloseable {
             } catch (SQLException | RuntimeException e) {
                 reconnecting |= disconnected(e);
                 if (source.get().pool().isClosed()) {
-                    subscriptions.gap(lock -> true); // wakes the waiting calls, whose next request is refused
+                    subscriptions.gap(); // wakes the waiting calls, whose next request is refused
                 }
                 if (stable.hasPassed()) {
                     backoff.reset();
@@ -187,7 +187,7 @@ final class NotificationListener implements AutoCloseable {
 
     /** Whether this thread continues. Synchronized with {@link #start}, so that a new subscription finds this thread or starts another. */
     private synchronized boolean continues() {
-        if (!closed && !subscriptions.locks().isEmpty()) {
+        if (!closed && !subscriptions.isEmpty()) {
             return true;
         }
         isRunning = false;
@@ -240,7 +240,7 @@ final class NotificationListener implements AutoCloseable {
         while (!closed) {
             PGNotification[] notifications = driver.getNotifications(IDLE_MILLIS);
             if (notifications == null || notifications.length == 0) {
-                if (subscriptions.locks().isEmpty()) {
+                if (subscriptions.isEmpty()) {
                     return;
                 }
                 if (PostgresSession.isOnReadOnlyServer(borrowed.connection())) { // fails if the server is gone

@@ -6,10 +6,6 @@ import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.RecentValues;
 import io.polylock.engine.internal.support.SafeLog;
-import io.polylock.engine.internal.support.SignalSubscriptions;
-import io.polylock.engine.internal.support.SignalSubscriptions.Remaining;
-import io.polylock.engine.internal.support.SignalSubscriptions.SignalMark;
-import io.polylock.engine.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.jdbc.internal.driver.RowMapper;
 import io.polylock.jdbc.internal.operation.BackgroundTasks;
 import io.polylock.jdbc.internal.operation.OperationExecutor;
@@ -24,6 +20,10 @@ import io.polylock.spi.LockRequest;
 import io.polylock.spi.OwnerToken;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.ReleaseSignals.Subscription;
+import io.polylock.spi.support.SignalListeners;
+import io.polylock.spi.support.SignalListeners.Remaining;
+import io.polylock.spi.support.SignalListeners.SignalMark;
+import io.polylock.spi.support.SignalListeners.Subscriber;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
@@ -70,7 +70,7 @@ final class PostgresReleaseSignals implements TableSignals {
     private final PostgresErrors errors;
     private final OperationExecutor executor;
     private final BackgroundTasks background;
-    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final SignalListeners subscriptions = new SignalListeners();
     private final Set<Notification> queuedNotifications = ConcurrentHashMap.newKeySet();
 
     private final RecentValues<Duration> contendedReleases = new RecentValues<>();
@@ -104,7 +104,7 @@ final class PostgresReleaseSignals implements TableSignals {
     public Subscription watch(LockName lock, SignalListener signalListener, Duration answerWithin) {
         Objects.requireNonNull(signalListener, "listener");
         Deadline deadline = Deadline.in(answerWithin);
-        Subscriber subscriber = subscriptions.add(lock.value(), signalListener);
+        Subscriber subscriber = subscriptions.subscribe(lock.value(), signalListener);
         try {
             if (!table.mayNotify()) {
                 throw errors.mayNotNotify();
@@ -311,7 +311,7 @@ final class PostgresReleaseSignals implements TableSignals {
             executor.validateConnections();
             background.start(() -> {
                 subscriptions.locks().forEach(lock -> registerAgain(new LockName(lock), waiterId));
-                subscriptions.gap(lock -> true);
+                subscriptions.gap();
             });
         }
     }

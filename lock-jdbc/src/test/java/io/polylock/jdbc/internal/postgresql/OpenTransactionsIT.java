@@ -10,7 +10,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.LockManager;
-import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.jdbc.JdbcLockBackend;
 import io.polylock.jdbc.Outages;
 import io.polylock.jdbc.internal.pool.ConnectionSource;
@@ -18,6 +17,7 @@ import io.polylock.jdbc.internal.table.LockTable;
 import io.polylock.servers.PostgresServer;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.LockBackend;
+import io.polylock.spi.support.SignalListeners;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -103,8 +103,8 @@ class OpenTransactionsIT {
     }
 
     private static NotificationListener listener(DataSource source) {
-        SignalSubscriptions subscriptions = new SignalSubscriptions();
-        subscriptions.add("watched", new NoOpSignalListener());
+        SignalListeners subscriptions = new SignalListeners();
+        subscriptions.subscribe("watched", new NoOpSignalListener());
         var connections = ConnectionSource.ofApplication(source, List.of(), any -> Optional.empty());
         return new NotificationListener(
                 () -> connections,

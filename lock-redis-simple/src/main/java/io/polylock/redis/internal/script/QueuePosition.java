@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.redis.internal.script;
 
-import io.polylock.engine.internal.support.SignalSubscriptions;
+import io.polylock.spi.support.SignalListeners;
 
 /**
  * The entry of this backend in the waiting list of a lock, read before a request for the lock is sent.
@@ -10,7 +10,7 @@ import io.polylock.engine.internal.support.SignalSubscriptions;
  * @param channel the channel on which this backend receives the release
  * @param signals the signals that it has received for the lock
  */
-public record QueuePosition(String lock, String channel, SignalSubscriptions.SignalMark signals) {
+public record QueuePosition(String lock, String channel, SignalListeners.SignalMark signals) {
 
     /**
      * The command that adds the channel to the list. A backend that was signalled, but finds the lock taken again, goes to the

@@ -5,8 +5,6 @@ import io.polylock.LockBackendException;
 import io.polylock.LockBackendException.Outcome;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.RecentValues;
-import io.polylock.engine.internal.support.SignalSubscriptions;
-import io.polylock.engine.internal.support.SignalSubscriptions.Remaining;
 import io.polylock.redis.internal.execution.ClosableScriptExecutor;
 import io.polylock.redis.internal.execution.QueueKind;
 import io.polylock.redis.internal.script.QueuePosition;
@@ -17,6 +15,8 @@ import io.polylock.spi.Deadline;
 import io.polylock.spi.LockName;
 import io.polylock.spi.ReleaseSignals;
 import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.SignalListeners;
+import io.polylock.spi.support.SignalListeners.Remaining;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -40,7 +40,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
     private final ScriptCalls calls;
     private final ReplyParser replies;
     private final ClosableScriptExecutor executor;
-    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final SignalListeners subscriptions = new SignalListeners();
     private final RecentValues<Duration> contendedReleases = new RecentValues<>();
     private final SignalContext context;
     private final SignalSubscriber subscriber;
@@ -70,7 +70,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         Objects.requireNonNull(listener, "listener");
         Deadline deadline = Deadline.in(answerWithin);
         String lock = keys.lock(name);
-        SignalSubscriptions.Subscriber subscription = subscriptions.add(lock, listener);
+        SignalListeners.Subscriber subscription = subscriptions.subscribe(lock, listener);
 
         try {
             subscriber.subscribe(lock, deadline);
@@ -136,7 +136,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
         subscriber.close();
     }
 
-    private void end(LockName name, SignalSubscriptions.Subscriber subscription) {
+    private void end(LockName name, SignalListeners.Subscriber subscription) {
         if (subscriptions.remove(subscription) == Remaining.PENDING_SIGNAL) {
             passOnInBackground(name);
         }

@@ -4,13 +4,13 @@ package io.polylock.redisson.internal.signal;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.Futures;
-import io.polylock.engine.internal.support.SignalSubscriptions;
 import io.polylock.redisson.internal.client.RedissonInternals;
 import io.polylock.redisson.internal.script.ReplyParser;
 import io.polylock.redissupport.internal.ReplyValues;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.ReleaseSignals.SignalListener;
 import io.polylock.spi.support.BackendThreads;
+import io.polylock.spi.support.SignalListeners;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class ReleaseChannel {
     private final BackendThreads threads;
     private final AtomicReference<Optional<LockClock.Scheduled>> delayedSignal =
             new AtomicReference<>(Optional.empty());
-    private final SignalSubscriptions subscribers = new SignalSubscriptions();
+    private final SignalListeners subscribers = new SignalListeners();
 
     /** The last one is the current one. */
     @GuardedBy("this")
@@ -84,13 +84,13 @@ public final class ReleaseChannel {
         return name;
     }
 
-    SignalSubscriptions.Subscriber add(SignalListener listener) {
-        return subscribers.add(name, listener);
+    SignalListeners.Subscriber add(SignalListener listener) {
+        return subscribers.subscribe(name, listener);
     }
 
     /** Returns true if no subscriber is left. */
-    boolean remove(SignalSubscriptions.Subscriber subscriber) {
-        return subscribers.remove(subscriber) != SignalSubscriptions.Remaining.OTHERS;
+    boolean remove(SignalListeners.Subscriber subscriber) {
+        return subscribers.remove(subscriber) != SignalListeners.Remaining.OTHERS;
     }
 
     /** Subscribes, unless that has been done. Completes when the server has confirmed the subscription. */
@@ -205,7 +205,7 @@ public final class ReleaseChannel {
 
     private void reportGap() {
         ownReleases.clear();
-        subscribers.gap(lock -> true);
+        subscribers.gap();
     }
 
     /** One subscription at Redisson. A former one ends itself if it receives something. */

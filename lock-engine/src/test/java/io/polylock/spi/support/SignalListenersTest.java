@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.polylock.engine.internal.support;
+package io.polylock.spi.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.polylock.engine.internal.RecordingSignalListener;
-import io.polylock.engine.internal.support.SignalSubscriptions.Remaining;
-import io.polylock.engine.internal.support.SignalSubscriptions.SignalMark;
-import io.polylock.engine.internal.support.SignalSubscriptions.Subscriber;
 import io.polylock.spi.ReleaseSignals.SignalListener;
+import io.polylock.spi.support.SignalListeners.Remaining;
+import io.polylock.spi.support.SignalListeners.SignalMark;
+import io.polylock.spi.support.SignalListeners.Subscriber;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class SignalSubscriptionsTest {
+class SignalListenersTest {
 
     private static final String LOCK = "orders/42";
 
-    private final SignalSubscriptions subscriptions = new SignalSubscriptions();
+    private final SignalListeners subscriptions = new SignalListeners();
     private final List<String> signals = new ArrayList<>();
 
     private SignalListener listener(String name) {
@@ -25,9 +25,9 @@ class SignalSubscriptionsTest {
 
     @Test
     void deliversToTheSubscribersOfTheLockOnly() {
-        subscriptions.add(LOCK, listener("a"));
-        subscriptions.add(LOCK, listener("b"));
-        subscriptions.add("other", listener("c"));
+        subscriptions.subscribe(LOCK, listener("a"));
+        subscriptions.subscribe(LOCK, listener("b"));
+        subscriptions.subscribe("other", listener("c"));
 
         assertThat(subscriptions.released(LOCK)).isTrue();
         subscriptions.gap("other"::equals);
@@ -38,8 +38,8 @@ class SignalSubscriptionsTest {
 
     @Test
     void aSignalThatNoRequestFollowedIsPendingWhenTheLastSubscriberLeaves() {
-        Subscriber first = subscriptions.add(LOCK, listener("a"));
-        Subscriber last = subscriptions.add(LOCK, listener("b"));
+        Subscriber first = subscriptions.subscribe(LOCK, listener("a"));
+        Subscriber last = subscriptions.subscribe(LOCK, listener("b"));
         subscriptions.released(LOCK);
 
         assertThat(subscriptions.remove(first)).isEqualTo(Remaining.OTHERS);
@@ -50,7 +50,7 @@ class SignalSubscriptionsTest {
 
     @Test
     void aRequestAnswersTheSignalsBeforeIt() {
-        Subscriber subscriber = subscriptions.add(LOCK, listener("a"));
+        Subscriber subscriber = subscriptions.subscribe(LOCK, listener("a"));
         subscriptions.released(LOCK);
         subscriptions.answered(LOCK, subscriptions.mark(LOCK).orElseThrow());
 
@@ -60,11 +60,11 @@ class SignalSubscriptionsTest {
 
     @Test
     void anAnswerToAnEarlierSubscriptionAnswersNoSignalOfALaterOne() {
-        Subscriber earlier = subscriptions.add(LOCK, listener("a"));
+        Subscriber earlier = subscriptions.subscribe(LOCK, listener("a"));
         subscriptions.released(LOCK);
         SignalMark before = subscriptions.mark(LOCK).orElseThrow();
         assertThat(subscriptions.remove(earlier)).isEqualTo(Remaining.PENDING_SIGNAL);
-        Subscriber later = subscriptions.add(LOCK, listener("b"));
+        Subscriber later = subscriptions.subscribe(LOCK, listener("b"));
         subscriptions.answered(LOCK, before);
         subscriptions.released(LOCK);
 
@@ -74,7 +74,7 @@ class SignalSubscriptionsTest {
 
     @Test
     void anEndedSubscriptionGetsNothing() {
-        Subscriber subscriber = subscriptions.add(LOCK, listener("a"));
+        Subscriber subscriber = subscriptions.subscribe(LOCK, listener("a"));
         subscriptions.remove(subscriber);
 
         subscriber.deliver(SignalListener::released);
