@@ -25,12 +25,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Renews several leases of one mode in one statement, and repeats it without the locked rows if a row stays locked. Another statement finds out
- * why leases were not renewed. Thread-safe.
+ * Renews a batch of leases that are all exclusive or all of readers. Normally one statement renews them all. If another transaction keeps
+ * one of their rows locked, a second statement renews the others. A last statement finds out why leases were not renewed. Thread-safe.
  */
 final class PostgresBatchRenewal implements BatchStatements {
 
-    private static final Duration LONGEST_TURNS = Duration.ofSeconds(2);
+    /** The longest time that a batch waits for the rows of its groups of readers, in total. */
+    private static final Duration LONGEST_WAIT_FOR_GROUPS = Duration.ofSeconds(2);
 
     private final PostgresTable table;
     private final OperationExecutor executor;
@@ -44,13 +45,13 @@ final class PostgresBatchRenewal implements BatchStatements {
 
     @Override
     public List<RenewResult> renewAll(List<LockRequest> requests, Deadline deadline) {
-        Set<String> renewed = renew(requests, deadline);
-        List<LockRequest> others = requests.stream()
+        Set<String> renewed = renewAsManyAsPossible(requests, deadline);
+        List<LockRequest> notRenewed = requests.stream()
                 .filter(request -> !renewed.contains(Parameters.key(request)))
                 .toList();
-        // only a part of the time, because the validity of the renewed leases may end while they wait for their results
+        // The renewed leases get their results only after the probe, and may expire meanwhile. So the probe gets half of the time.
         Iterator<RenewResult> reasons =
-                probeAll(others, deadline.share(2, Duration.ZERO)).iterator();
+                probeAll(notRenewed, deadline.share(2, Duration.ZERO)).iterator();
         List<RenewResult> results = new ArrayList<>(requests.size());
         for (LockRequest request : requests) {
             boolean isRenewed = renewed.contains(Parameters.key(request));
@@ -59,56 +60,68 @@ final class PostgresBatchRenewal implements BatchStatements {
         return results;
     }
 
-    /** Returns the keys of the renewed leases. */
-    private Set<String> renew(List<LockRequest> requests, Deadline deadline) {
-        boolean isRead = requests.get(0).isRead();
-        long quarter = deadline.remainingNanos() / 4;
+    /** Returns the {@linkplain Parameters#key keys} of the renewed leases, as the following methods do. */
+    private Set<String> renewAsManyAsPossible(List<LockRequest> requests, Deadline deadline) {
+        long quarterOfTheTime = deadline.remainingNanos() / 4;
         try {
-            return renew(isRead ? ReadSql.CHANGE : LockSql.RENEW_ALL, requests, deadline);
+            return runWithBriefWait(areReaders(requests) ? ReadSql.CHANGE : LockSql.RENEW_ALL, requests, deadline);
         } catch (LockBackendException e) {
-            // a statement that took most of the time has waited for the whole table, and would do so again
-            if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarter) {
-                Set<String> renewed =
-                        renew(isRead ? ReadSql.CHANGE_UNLOCKED : LockSql.RENEW_UNLOCKED, requests, deadline);
-                boolean hasRenewedAny = requests.stream().map(Parameters::key).anyMatch(renewed::contains);
-                return isRead && !hasRenewedAny ? renewInTurn(requests, deadline) : renewed;
+            // If the statement took most of the time, the whole table is locked, and a second statement would wait too.
+            if (PostgresErrors.isRowLocked(e) && deadline.remainingNanos() > quarterOfTheTime) {
+                return renewSkippingLockedRows(requests, deadline);
             }
             throw e;
         }
     }
 
-    /** The row of a busy group may never be unlocked. A batch with only such rows waits for each, because no other lease waits for it. */
-    private Set<String> renewInTurn(List<LockRequest> readers, Deadline deadline) {
-        Deadline end = deadline.share(2, Duration.ZERO).within(LONGEST_TURNS);
+    private Set<String> renewSkippingLockedRows(List<LockRequest> requests, Deadline deadline) {
+        if (!areReaders(requests)) {
+            return runWithBriefWait(LockSql.RENEW_UNLOCKED, requests, deadline);
+        }
+        Set<String> renewed = runWithBriefWait(ReadSql.CHANGE_UNLOCKED, requests, deadline);
+        boolean hasRenewedAny = requests.stream().map(Parameters::key).anyMatch(renewed::contains);
+        return hasRenewedAny ? renewed : renewGroupByGroup(requests, deadline);
+    }
+
+    /**
+     * The readers of a lock share one row. If they are busy, that row is nearly always locked, and a statement that skips locked rows never
+     * renews them. So this method waits for each row in turn. The batch has renewed no lease so far, so the wait delays no renewed one.
+     */
+    private Set<String> renewGroupByGroup(List<LockRequest> readers, Deadline deadline) {
+        Deadline endOfAllWaits = deadline.share(2, Duration.ZERO).within(LONGEST_WAIT_FOR_GROUPS);
         Queue<List<LockRequest>> groups = new ArrayDeque<>(readers.stream()
                 .collect(Collectors.groupingBy(LockRequest::name))
                 .values());
         Set<String> renewed = new HashSet<>();
-        while (!groups.isEmpty() && !end.hasPassed()) {
-            Deadline waitEnd = end.share(groups.size(), NamedStatement.BRIEF_WAIT);
-            List<LockRequest> group = groups.remove();
-            try {
-                renewed.addAll(executor.run(
-                        deadline,
-                        connection ->
-                                renew(table.checked(connection, ReadSql.CHANGE).waitingUntil(waitEnd), group)));
-            } catch (LockBackendException e) {
-                if (!PostgresErrors.isRowLocked(e)) {
-                    throw e;
-                }
-            }
+        while (!groups.isEmpty() && !endOfAllWaits.hasPassed()) {
+            Deadline endOfWait = endOfAllWaits.share(groups.size(), NamedStatement.BRIEF_WAIT);
+            renewed.addAll(renewGroup(groups.remove(), endOfWait, deadline));
         }
         return renewed;
     }
 
-    private Set<String> renew(String sql, List<LockRequest> requests, Deadline deadline) {
-        return executor.run(
-                deadline, connection -> renew(table.checked(connection, sql).waitingBriefly(), requests));
+    /** Renews nothing if the row of the group is still locked at the end of the wait. */
+    private Set<String> renewGroup(List<LockRequest> group, Deadline endOfWait, Deadline deadline) {
+        try {
+            return executor.run(
+                    deadline,
+                    connection ->
+                            execute(table.checked(connection, ReadSql.CHANGE).waitingUntil(endOfWait), group));
+        } catch (LockBackendException e) {
+            if (PostgresErrors.isRowLocked(e)) {
+                return Set.of();
+            }
+            throw e;
+        }
     }
 
-    static Set<String> renew(NamedStatement statement, List<LockRequest> requests) throws SQLException {
-        return Set.copyOf(
-                statement.rows(Parameters.toChange(requests, LockRequest::ttlMicros), row -> row.getString(1)));
+    private Set<String> runWithBriefWait(String sql, List<LockRequest> requests, Deadline deadline) {
+        return executor.run(
+                deadline, connection -> execute(table.checked(connection, sql).waitingBriefly(), requests));
+    }
+
+    static Set<String> execute(NamedStatement renewal, List<LockRequest> requests) throws SQLException {
+        return Set.copyOf(renewal.rows(Parameters.toChange(requests, LockRequest::ttlMicros), row -> row.getString(1)));
     }
 
     /** Finds out why leases were not renewed. */
@@ -118,7 +131,7 @@ final class PostgresBatchRenewal implements BatchStatements {
             return List.of();
         }
         try {
-            String sql = requests.get(0).isRead() ? ReadSql.FIND_OWNERS : LockSql.FIND_OWNERS;
+            String sql = areReaders(requests) ? ReadSql.FIND_OWNERS : LockSql.FIND_OWNERS;
             return executor.run(
                     deadline,
                     connection -> table.statement(connection, sql).rows(Parameters.ofAll(requests), this::reason));
@@ -128,9 +141,17 @@ final class PostgresBatchRenewal implements BatchStatements {
     }
 
     private RenewResult reason(ResultSet row) throws SQLException {
-        if (row.getBoolean("same_owner")) {
-            return new RenewResult.Failed(errors.rowLocked());
+        boolean isLockFree = row.getObject("same_owner") == null;
+        if (isLockFree) {
+            return new RenewResult.Answered(Ownership.ABSENT);
         }
-        return new RenewResult.Answered(row.wasNull() ? Ownership.ABSENT : Ownership.OTHER_OWNER);
+        // If the lease still holds the lock, only a locked row can have prevented its renewal.
+        return row.getBoolean("same_owner")
+                ? new RenewResult.Failed(errors.rowLocked())
+                : new RenewResult.Answered(Ownership.OTHER_OWNER);
+    }
+
+    private static boolean areReaders(List<LockRequest> requests) {
+        return requests.getFirst().isRead();
     }
 }

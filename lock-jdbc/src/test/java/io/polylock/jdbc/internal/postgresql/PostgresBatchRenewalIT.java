@@ -83,7 +83,7 @@ class PostgresBatchRenewalIT {
             var parsed =
                     NamedStatement.Parsed.of(SqlFragments.expand(LockSql.RENEW_ALL, LockTable.of("public.polylock")));
             NamedStatement statement = new NamedStatement(renewing, parsed, Deadline.in(Duration.ofMinutes(1)));
-            FutureTask<Set<String>> renewed = new FutureTask<>(() -> PostgresBatchRenewal.renew(statement, leases));
+            FutureTask<Set<String>> renewed = new FutureTask<>(() -> PostgresBatchRenewal.execute(statement, leases));
             new Thread(renewed).start();
             Eventually.until(Duration.ofSeconds(20), () -> isAnyStatementWaiting(server));
             admin.commit();
