@@ -280,7 +280,7 @@ public final class SqlErrors {
     private static Optional<String> tlsRefusal(Throwable failure) {
         for (Throwable cause : Causes.of(failure).chain()) {
             if (NO_TLS.matcher(firstLine(cause)).find()) {
-                return Optional.of("does not offer TLS, which the URL demands");
+                return Optional.of("does not offer TLS");
             }
             if (cause instanceof CertificateException
                     || cause instanceof CertPathValidatorException
