@@ -41,6 +41,7 @@ public final class JdbcLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
+        LibraryVersions.require();
         Product product = Product.ofUrl("jdbc:" + url.rest())
                 .orElseThrow(
                         () -> new IllegalArgumentException(

@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: Apache-2.0
--- The fence of Polylock for PostgreSQL 12 or newer. It belongs in the database with the protected data, on the search path of each client.
+-- The fence of Polylock for PostgreSQL 15 or newer. It belongs in the database with the protected data, on the search path of each client.
 -- A role needs SELECT, INSERT, UPDATE and DELETE on the table, nothing else.
 CREATE TABLE IF NOT EXISTS polylock_fence (
     -- the name of the lock, compared byte by byte

@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: Apache-2.0
--- The lock table of Polylock for PostgreSQL 12 or newer. A released lock keeps its row, because the next lease needs its fencing
+-- The lock table of Polylock for PostgreSQL 15 or newer. A released lock keeps its row, because the next lease needs its fencing
 -- token. A cleanup deletes rows that were unused for an hour. A role needs SELECT, INSERT, UPDATE and DELETE on the table, nothing else.
 CREATE TABLE IF NOT EXISTS public.polylock (
     -- compared byte by byte, because a collation may treat two names as equal

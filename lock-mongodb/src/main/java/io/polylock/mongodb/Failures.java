@@ -75,7 +75,7 @@ final class Failures {
             case DOCUMENT_VALIDATION_FAILURE, COMMAND_NOT_SUPPORTED_ON_VIEW ->
                 refused(serverName + " is a view or has a validator; use a collection only for locks");
             case UNKNOWN_FIELD_OF_FIND_AND_MODIFY ->
-                refused("the server of " + serverName + " is too old; use MongoDB 5.0 or newer");
+                refused("the server of " + serverName + " is too old; use MongoDB 7.0 or newer");
             case NO_CHANGE_STREAMS -> refused(serverName + " has no change stream, which needs a replica set");
             case USER_WRITES_BLOCKED, DUPLICATE_KEY -> failed(Outcome.NOT_APPLIED, failure, serverName);
             default -> failed(otherwise, failure, serverName);

@@ -26,7 +26,7 @@ import org.bson.BsonInt64;
 import org.bson.BsonString;
 
 /**
- * Locks in a collection of MongoDB 5.0 or newer, with one document for each lock. Each change is one atomic update on the
+ * Locks in a collection of MongoDB 7.0 or newer, with one document for each lock. Each change is one atomic update on the
  * primary that a majority confirms, so a failover loses no lock. Thread-safe.
  *
  * <pre>{@code

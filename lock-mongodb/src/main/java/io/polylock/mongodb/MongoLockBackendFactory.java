@@ -68,7 +68,7 @@ public final class MongoLockBackendFactory implements LockBackendFactory {
                     .applicationName("polylock")
                     // The first login then runs in the background, where it may take longer than a request.
                     .applyToConnectionPoolSettings(pool -> pool.minSize(minPoolSize))
-                    // The driver of Spring Boot 3.5 ignores the limit of a request while it waits for a connection.
+                    // A driver before 5.6.5 ignores the limit of a request while it waits for a connection.
                     .applyToConnectionPoolSettings(pool -> pool.maxWaitTime(2, TimeUnit.SECONDS))
                     // Limits the command that the driver sends when it closes. Requests have their own limits.
                     .applyToSocketSettings(

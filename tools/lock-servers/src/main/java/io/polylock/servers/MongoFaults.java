@@ -146,7 +146,7 @@ public final class MongoFaults extends DatabaseFaults {
 
     @Override
     public List<Intervention> refusals() {
-        List<Intervention> all = List.of(
+        return List.of(
                 states().state(
                                 "blocked writes",
                                 "{setUserWriteBlockMode: 1, global: true}",
@@ -158,8 +158,6 @@ public final class MongoFaults extends DatabaseFaults {
                 }),
                 failingWrites("a user without the privilege to write", 13),
                 failingWrites("a full disk", 14_031));
-        // MongoDB can block writes from 6.0 on.
-        return server.admin("{listCommands: 1}").contains("setUserWriteBlockMode") ? all : all.subList(1, all.size());
     }
 
     /** Restarts the server after a jump of its clock, because its timers keep their times on the wall clock. */

@@ -171,24 +171,9 @@ public final class PostgresServer implements LockServer {
 
     /** Closes the connections of all clients. Clients can open new ones. */
     public void terminateBackends() {
-        // Before PostgreSQL 14, pg_terminate_backend cannot wait for the end of the process.
         administer("""
-                DO $$
-                DECLARE
-                    client integer;
-                BEGIN
-                    FOR client IN SELECT pid FROM pg_stat_activity
-                            WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() LOOP
-                        IF current_setting('server_version_num')::integer >= 140000 THEN
-                            PERFORM pg_terminate_backend(client, 10000);
-                        ELSE
-                            FOR attempt IN 1..1000 LOOP
-                                EXIT WHEN NOT pg_terminate_backend(client);
-                                PERFORM pg_sleep(0.01);
-                            END LOOP;
-                        END IF;
-                    END LOOP;
-                END $$
+                SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity
+                WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()
                 """);
     }
 

@@ -12,7 +12,7 @@ final class BinaryLog {
 
     private static final String SETTINGS = "SHOW VARIABLES WHERE Variable_name IN ('log_bin', 'sql_log_bin')";
 
-    /** The second form is that of MySQL 8.2 and later. */
+    /** MariaDB knows the first form, and MySQL the second. */
     private static final List<String> FILTERS = List.of("SHOW MASTER STATUS", "SHOW BINARY LOG STATUS");
 
     private BinaryLog() {}

@@ -156,7 +156,7 @@ public final class OperationExecutor implements AutoCloseable {
         boolean needsWorker = false;
         try {
             // not on a virtual thread, because an interrupt would close the connection and hide the outcome
-            Optional<T> result = isVirtual(Thread.currentThread())
+            Optional<T> result = Thread.currentThread().isVirtual()
                     ? Optional.empty()
                     : connections.runOnCaller(new PendingOperation<>(operation, deadline, permit));
             needsWorker = result.isEmpty();
@@ -209,12 +209,6 @@ public final class OperationExecutor implements AutoCloseable {
                 .failure()
                 .map(errors()::noConnection)
                 .orElseGet(() -> stalled > 0 ? errors().stalled(stalled) : errors().poolExhausted());
-    }
-
-    /** Recognizes virtual threads by their thread group, because Java 17 has no method for it. */
-    private static boolean isVirtual(Thread thread) {
-        ThreadGroup group = thread.getThreadGroup();
-        return group != null && group.getName().equals("VirtualThreads");
     }
 
     private <T> T runOnWorker(PendingOperation<T> pending) {

@@ -52,7 +52,7 @@ public final class DirectConnection {
      */
     public static void attempt(HikariDataSource pool, List<UrlSyntax> syntaxes, Deadline deadline) throws SQLException {
         Optional<DataSource> connections =
-                hasCredentialsProvider(pool) ? Optional.empty() : connections(pool, syntaxes, deadline);
+                pool.getCredentialsProvider() != null ? Optional.empty() : connections(pool, syntaxes, deadline);
         if (connections.isPresent()) {
             open(connections.get(), pool).close();
         }
@@ -72,15 +72,6 @@ public final class DirectConnection {
                 .flatMap(type -> PoolState.unwrap(pool, type.asSubclass(DataSource.class)));
     }
 
-    /** False before HikariCP 7, which introduced credentials providers. */
-    private static boolean hasCredentialsProvider(HikariDataSource pool) {
-        try {
-            return pool.getCredentialsProvider() != null;
-        } catch (NoSuchMethodError e) {
-            return false;
-        }
-    }
-
     private static Connection open(DataSource connections, HikariDataSource pool) throws SQLException {
         Map<String, String> login = login(pool);
         return login.containsKey("user")
@@ -91,17 +82,13 @@ public final class DirectConnection {
     /** The current credentials of a pool, as properties of a driver. */
     static Map<String, String> login(HikariDataSource pool) {
         Map<String, String> login = new HashMap<>();
-        try {
-            Credentials credentials = hasCredentialsProvider(pool)
-                    ? pool.getCredentialsProvider().getCredentials()
-                    : pool.getCredentials();
-            login.compute("user", (name, absent) -> credentials.getUsername());
-            login.compute("password", (name, absent) -> credentials.getPassword());
-        } catch (NoSuchMethodError beforeHikari6) {
-            // the two getters below have the credentials
-        }
-        login.computeIfAbsent("user", name -> pool.getUsername());
-        login.computeIfAbsent("password", name -> pool.getPassword());
+        Credentials credentials = pool.getCredentialsProvider() != null
+                ? pool.getCredentialsProvider().getCredentials()
+                : pool.getCredentials();
+        login.compute("user", (_, _) -> credentials.getUsername());
+        login.compute("password", (_, _) -> credentials.getPassword());
+        login.computeIfAbsent("user", _ -> pool.getUsername());
+        login.computeIfAbsent("password", _ -> pool.getPassword());
         return login;
     }
 

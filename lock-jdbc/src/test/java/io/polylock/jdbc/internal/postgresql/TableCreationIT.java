@@ -45,7 +45,7 @@ class TableCreationIT {
         server.close();
     }
 
-    /** The default since PostgreSQL 15. */
+    /** By default, only the owner of a database may create tables in it. */
     @Test
     void anExistingTableNeedsNoRightToCreateOne() {
         admin.run(
