@@ -23,7 +23,7 @@ class ScriptIT {
 
     @Test
     void mavenGetsFurtherArguments() throws IOException {
-        program("bin/java", "echo 'openjdk version \"17.0.1\"' >&2");
+        program("bin/java", "echo 'openjdk version \"25.0.1\"' >&2");
         program("bin/mvn", "echo \"$@\"; exit 1");
 
         String printed = printed(Map.of("POLYLOCK_MAVEN_ARGS", "-o -Dmaven.repo.local=there"));
@@ -36,12 +36,21 @@ class ScriptIT {
 
     @Test
     void javaHomeChoosesTheJava() throws IOException {
-        program("bin/java", "echo 'openjdk version \"17.0.1\"' >&2");
+        program("bin/java", "echo 'openjdk version \"25.0.1\"' >&2");
         program("bin/mvn", "exit 1");
-        Path java = program("old/bin/java", "echo 'openjdk version \"11.0.1\"' >&2");
+        Path java = program("old/bin/java", "echo 'openjdk full version \"17.0.1+12\"' >&2");
 
         assertThat(printed(Map.of("JAVA_HOME", directory.resolve("old").toString())))
-                .contains("needs a JDK 17 or newer, but " + java + " is version 11");
+                .contains("needs a JDK 25 or newer, but " + java + " is version 17");
+    }
+
+    @Test
+    void anOlderJavaIsRefusedAlsoIfNothingMustBeBuilt() throws IOException {
+        Path java = program("bin/java", "echo 'java full version \"1.8.0_401-b10\"' >&2");
+        program("tools/lock-cli/target/polylock.stamp", "");
+
+        assertThat(printed(Map.of()))
+                .isEqualTo("polylock: needs a JDK 25 or newer, but " + java + " is version 8; set JAVA_HOME to a newer one\n");
     }
 
     private Path program(String name, String line) throws IOException {

@@ -67,8 +67,8 @@ public final class LockCommands implements Runnable {
     }
 
     /**
-     * Returns colours if the script that started this JVM says that the output is a terminal, which Java 17 cannot find
-     * out, unless NO_COLOR is set.
+     * Returns colours if the start script says that the output is a terminal, unless NO_COLOR is set. Java's console also depends on the
+     * input.
      */
     public static Ansi ansi() {
         String noColour = System.getenv("NO_COLOR");

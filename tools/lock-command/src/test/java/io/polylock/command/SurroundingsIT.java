@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +62,7 @@ class SurroundingsIT {
 
     private static final String COMPARISON = """
             chmod 755 . probe; cp "$polylock" "$polylock.jar" .; chmod a+r polylock*
-            export REPORT=$PWD/report JAVA_HOME='%s'
+            export REPORT=$PWD/report
             for run in '' "%s $PWD/polylock run $PWD"; do
                 : >report; chmod 666 report
                 (%s exit $?) >out 2>err
@@ -81,25 +80,9 @@ class SurroundingsIT {
         SERVER.close();
     }
 
-    static Stream<String> comparisons() throws IOException {
-        String java17 = jdk(17);
-        String java25 = jdk(25);
+    static Stream<String> comparisons() {
         return SURROUNDINGS.stream()
-                .flatMap(each -> Stream.of(
-                        COMPARISON.formatted(java17, "sh", each), COMPARISON.formatted(java25, "bash --posix", each)));
-    }
-
-    /** Returns the JDK of this test if the machine has none of that version. */
-    private static String jdk(int version) throws IOException {
-        Path all = Path.of("/usr/lib/jvm");
-        try (Stream<Path> homes = Files.isDirectory(all) ? Files.list(all) : Stream.empty()) {
-            return Optional.ofNullable(System.getenv("JAVA_" + version + "_HOME"))
-                    .or(() -> homes.filter(home -> Files.exists(home.resolve("bin/java")))
-                            .map(Path::toString)
-                            .filter(home -> home.contains("-" + version))
-                            .findFirst())
-                    .orElse(System.getProperty("java.home"));
-        }
+                .flatMap(each -> Stream.of("sh", "bash --posix").map(shell -> COMPARISON.formatted(shell, each)));
     }
 
     @ParameterizedTest(name = "{index}")
@@ -108,8 +91,7 @@ class SurroundingsIT {
         Files.writeString(directory.resolve("probe"), PROBE);
         Files.writeString(directory.resolve("compare"), comparison);
         try (InstalledCommand polylock = new InstalledCommand(directory, SERVER.url())) {
-            // Java 17 starts processes with SIGQUIT blocked.
-            assertThat(polylock.script("env --default-signal bash compare").result())
+            assertThat(polylock.script("bash compare").result())
                     .as(comparison)
                     .isEqualTo(new Result(0, "probed\n", ""));
         }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.polylock.spi.LockBackendFactory;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.ClassFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -75,6 +76,16 @@ class TckJarIT {
             assertThat(text(jar, "META-INF/LICENSE.txt")).contains("Apache License", "QOS.ch");
             assertThat(text(jar, "META-INF/LICENSE-redis-clients")).contains("Jedis", "redis-authx-core");
             assertThat(text(jar, "META-INF/LICENSE-mongodb-driver")).contains("MongoDB, Inc.", "tls-channel");
+        }
+    }
+
+    @Test
+    void anOlderJavaCanLoadItsMainClass() throws IOException {
+        try (JarFile jar = new JarFile(JAR.toFile())) {
+            String main = jar.getManifest().getMainAttributes().getValue("Main-Class");
+            byte[] code = jar.getInputStream(jar.getEntry(main.replace('.', '/') + ".class")).readAllBytes();
+
+            assertThat(ClassFile.of().parse(code).majorVersion()).isEqualTo(ClassFile.JAVA_11_VERSION);
         }
     }
 
