@@ -80,6 +80,10 @@ class RunIT {
         "-n -w 1h, 75, taken",
         "-e --timeout .5, 75, taken",
         "-x --nonblock --conflict-exit-code 3, 3, taken",
+        "--exclusive --no-wait, 75, taken",
+        "--nonblocking, 75, taken",
+        "--nb, 75, taken",
+        "--wait 0, 75, taken",
         "-n -E 0, 0, ''"
     })
     void aLockThatAnotherProcessHoldsHasAnExitCodeOfItsOwn(String options, int code, String message)
@@ -350,6 +354,24 @@ class RunIT {
                         .result()
                         .code())
                 .isEqualTo(75);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-v, --url", "--verbose, -u"})
+    void verbosePrintsTheLogOfTheLibrary(String verbose, String url) {
+        String takeAway = "\"$polylock\" release --force $POLYLOCK_NAME; exec sleep 600";
+        Result result = polylock.script("\"$polylock\" run %s %s $POLYLOCK_URL -t 10s log%s -c '%s'".formatted(verbose, url, verbose, takeAway)).result();
+
+        // Without the option, the command replaces this line with one of its own.
+        assertThat(result.err()).contains("polylock: WARNING the lease on lock 'log" + verbose + "'");
+    }
+
+    @Test
+    void eachRunMarksItsProcessesWithAValueOfItsOwn() {
+        String first = polylock.run("run", "mark", "printenv", "POLYLOCK_RUN").out();
+
+        assertThat(first).isNotBlank();
+        assertThat(polylock.run("run", "mark", "printenv", "POLYLOCK_RUN").out()).isNotBlank().isNotEqualTo(first);
     }
 
     @Test

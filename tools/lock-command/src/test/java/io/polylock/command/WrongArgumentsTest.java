@@ -38,6 +38,10 @@ class WrongArgumentsTest {
             run name -c ls -s                          | 125 | -c needs exactly one argument; see 'polylock run --help'
             ls -u nonsense                             | 2   | a lock URL must start with a scheme, such as redis://host:port or memory:name; see 'polylock ls --help'
             ls name redis://:hush@localhost            | 2   | Unmatched argument at index 2: 'redis:…'; see 'polylock ls --help'
+            ls --verbose --url nonsense                | 2   | a lock URL must start with a scheme, such as redis://host:port or memory:name; see 'polylock ls --help'
+            release -v -u nonsense name                | 2   | a lock URL must start with a scheme, such as redis://host:port or memory:name; see 'polylock release --help'
+            quorum init                                | 2   | Missing required parameter: 'URL'; see 'polylock quorum init --help'
+            quorum status                              | 2   | Missing required parameter: 'URL'; see 'polylock quorum status --help'
             release                                    | 2   | Missing required parameter: 'NAME'; see 'polylock release --help'
             """)
     void aWrongCallGetsOneLine(String arguments, int code, String message) {
