@@ -69,7 +69,7 @@ public final class FencedRows {
     public static FencedRows of(String table, String key, String token) {
         List<SqlName> parts = SqlName.parse("table or its schema", Objects.requireNonNull(table, "table"), 2);
         return new FencedRows(
-                parts.size() == 1 ? PUBLIC : parts.get(0), parts.get(parts.size() - 1), column(key), column(token));
+                parts.size() == 1 ? PUBLIC : parts.getFirst(), parts.getLast(), column(key), column(token));
     }
 
     /**
@@ -111,6 +111,6 @@ public final class FencedRows {
     }
 
     private static SqlName column(String name) {
-        return SqlName.parse("column", name, 1).get(0);
+        return SqlName.parse("column", name, 1).getFirst();
     }
 }

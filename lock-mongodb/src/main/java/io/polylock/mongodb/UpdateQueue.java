@@ -62,7 +62,7 @@ final class UpdateQueue {
         var claimed = batch.stream().filter(BatchedRequest::claim).toList();
         try {
             if (claimed.size() == 1) { // one command instead of a write and a read
-                var only = claimed.get(0);
+                var only = claimed.getFirst();
                 only.answered(commands.modify(only.content(), only.deadline()));
             } else if (claimed.size() > 1) {
                 Map<String, LockDocument> found = sender.send(claimed);

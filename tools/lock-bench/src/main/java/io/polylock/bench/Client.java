@@ -65,7 +65,7 @@ final class Client implements AutoCloseable {
 
     /** The client of the library for a URL. It stays open, so that later tasks find its connections established. */
     LockClient locks(String url) {
-        return locks(url, 1).get(0);
+        return locks(url, 1).getFirst();
     }
 
     /** Clients of the library that share nothing, like those of several processes. They stay open too. */
@@ -75,7 +75,7 @@ final class Client implements AutoCloseable {
 
     /** As {@link #locks(String)}, but also for an annotation. */
     LockRunner runner(String url) {
-        return runners(url, 1).get(0);
+        return runners(url, 1).getFirst();
     }
 
     private List<LockRunner> runners(String url, int count) {

@@ -19,7 +19,7 @@ final class JedisPools {
         pool.setMaxTotal(CONNECTIONS);
         pool.setMaxIdle(CONNECTIONS);
         BackendUrl parsed = BackendUrl.parse(url);
-        BackendUrl.Host host = parsed.hosts().get(0);
+        BackendUrl.Host host = parsed.hosts().getFirst();
         DefaultJedisClientConfig login = DefaultJedisClientConfig.builder()
                 .user(parsed.user().orElse(null))
                 .password(parsed.password().orElse(null))

@@ -44,11 +44,11 @@ record RedissonAccounts(RedissonClient client, UnaryOperator<List<RLock>> groupi
     private static void runInside(List<RLock> locks, Deadline deadline, Runnable work) throws InterruptedException {
         if (locks.isEmpty()) {
             work.run();
-        } else if (locks.get(0).tryLock(deadline.remainingMillis(), TimeUnit.MILLISECONDS)) {
+        } else if (locks.getFirst().tryLock(deadline.remainingMillis(), TimeUnit.MILLISECONDS)) {
             try {
                 runInside(locks.subList(1, locks.size()), deadline, work);
             } finally {
-                locks.get(0).unlock();
+                locks.getFirst().unlock();
             }
         }
     }

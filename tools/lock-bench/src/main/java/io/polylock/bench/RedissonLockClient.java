@@ -30,13 +30,13 @@ final class RedissonLockClient implements LockClient, Rush.Caller {
     /** Renewed by the watchdog, as after {@code lock()}. */
     static LockClient watched(String url) {
         return new RedissonLockClient(
-                List.of(client(url)), (clients, name) -> clients.get(0).getLock(name));
+                List.of(client(url)), (clients, name) -> clients.getFirst().getLock(name));
     }
 
     /** Serves waiting threads in order. */
     static LockClient fair(String url) {
         return new RedissonLockClient(
-                List.of(client(url)), (clients, name) -> clients.get(0).getFairLock(name));
+                List.of(client(url)), (clients, name) -> clients.getFirst().getFairLock(name));
     }
 
     /** One lock on each server of a quorum. */

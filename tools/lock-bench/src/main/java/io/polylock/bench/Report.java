@@ -117,7 +117,6 @@ record Report(Results results) {
         if (rounds.equals(sorted)) {
             return " ↑";
         }
-        Collections.reverse(sorted);
-        return rounds.equals(sorted) ? " ↓" : "";
+        return rounds.equals(sorted.reversed()) ? " ↓" : "";
     }
 }

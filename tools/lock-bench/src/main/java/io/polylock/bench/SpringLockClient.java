@@ -55,7 +55,7 @@ record SpringLockClient(LockRegistry<? extends Lock> registry, Runnable closing)
     /** Creates a Redis client as Spring applications do. */
     static LettuceConnectionFactory connections(String url) {
         BackendUrl parsed = BackendUrl.parse(url);
-        BackendUrl.Host host = parsed.hosts().get(0);
+        BackendUrl.Host host = parsed.hosts().getFirst();
         RedisStandaloneConfiguration server =
                 new RedisStandaloneConfiguration(host.name(), host.port().orElse(6379));
         parsed.user().ifPresent(server::setUsername);

@@ -75,7 +75,7 @@ final class DemoPicture {
         this.holds = history.holds().stream()
                 .sorted(Comparator.comparingLong(Hold::returnedNanos))
                 .toList();
-        this.startNanos = holds.get(0).returnedNanos();
+        this.startNanos = holds.getFirst().returnedNanos();
         this.lengthNanos = LongStream.concat(
                         holds.stream().mapToLong(Hold::untilNanos),
                         history.rejectedWrites().stream().mapToLong(RejectedWrite::nanos))

@@ -37,7 +37,7 @@ final class HelperShell {
         List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", script, "lock-guard"));
         command.addAll(List.of(arguments));
         if (new File(SETSID).canExecute()) {
-            command.add(0, SETSID);
+            command.addFirst(SETSID);
         }
         return start(command);
     }

@@ -29,7 +29,7 @@ record Program(List<String> shell, List<String> arguments) {
     }
 
     String name() {
-        return words().get(0);
+        return words().getFirst();
     }
 
     /** Fails if the program cannot be started. Afterwards, that cannot be told from a program that exits with 126 or 127. */

@@ -206,7 +206,7 @@ final class RunCommand implements Callable<Integer> {
     }
 
     private Program program() {
-        if (!List.of("-c", "--command").contains(command.get(0))) {
+        if (!List.of("-c", "--command").contains(command.getFirst())) {
             return new Program(List.of(), withoutSeparator());
         }
         if (command.size() != 2) {
@@ -218,7 +218,7 @@ final class RunCommand implements Callable<Integer> {
 
     /** The command without the "--" that other programs need before a command with options. */
     private List<String> withoutSeparator() {
-        if (!command.get(0).equals("--")) {
+        if (!command.getFirst().equals("--")) {
             return command;
         }
         if (command.size() == 1) {

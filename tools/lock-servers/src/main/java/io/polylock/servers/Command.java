@@ -65,7 +65,7 @@ final class Command {
                     .redirectOutput(out)
                     .start();
         } catch (IOException e) {
-            throw new IllegalStateException(command.get(0) + " cannot be run: " + e.getMessage(), e);
+            throw new IllegalStateException(command.getFirst() + " cannot be run: " + e.getMessage(), e);
         }
     }
 }

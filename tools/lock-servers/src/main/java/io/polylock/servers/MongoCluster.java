@@ -72,7 +72,7 @@ public final class MongoCluster implements AutoCloseable {
     }
 
     private void addShard(String address) {
-        routers.get(0).admin("{addShard: '" + address + "'}");
+        routers.getFirst().admin("{addShard: '" + address + "'}");
     }
 
     /** The URL of the database {@code polylock} through router 0 or 1. It has options, but none that change how the driver works. */
@@ -82,8 +82,8 @@ public final class MongoCluster implements AutoCloseable {
 
     /** Spreads the collection {@code polylock} of a database over the shards, by the hash of a field. */
     public void shardCollection(String database, String field) {
-        routers.get(0).admin("{enableSharding: '" + database + "'}");
-        routers.get(0).admin("{shardCollection: '" + database + ".polylock', key: {" + field + ": 'hashed'}}");
+        routers.getFirst().admin("{enableSharding: '" + database + "'}");
+        routers.getFirst().admin("{shardCollection: '" + database + ".polylock', key: {" + field + ": 'hashed'}}");
     }
 
     /**

@@ -76,7 +76,7 @@ public final class MongoReplicaSet implements AutoCloseable {
             nodes.add(node);
             members.add("{_id: " + id + ", host: '" + node.proxy().address() + "'}");
         }
-        nodes.get(0)
+        nodes.getFirst()
                 .server()
                 .admin("{replSetInitiate: {_id: '" + MongoAdmin.REPLICA_SET + "', members: " + members + "}}");
         nodes.forEach(Node::awaitData);
@@ -184,15 +184,15 @@ public final class MongoReplicaSet implements AutoCloseable {
     }
 
     private static Node awaitPrimary(List<Node> candidates) {
-        Node first = candidates.get(0);
+        Node first = candidates.getFirst();
         List<Node> found = new ArrayList<>();
         first.await(
                 "know a primary",
                 hello -> found.addAll(candidates.stream()
                         .filter(node -> node.proxy().address().equals(hello.getString("primary")))
                         .toList()));
-        found.get(0).server().admin().awaitPrimary();
-        return found.get(0);
+        found.getFirst().server().admin().awaitPrimary();
+        return found.getFirst();
     }
 
     @Override

@@ -36,7 +36,7 @@ final class MySqlNodes implements AutoCloseable {
     @Override
     public void close() {
         if (!servers.isEmpty()) {
-            MySqlServer first = servers.remove(0);
+            MySqlServer first = servers.removeFirst();
             try (first) {
                 close();
             }

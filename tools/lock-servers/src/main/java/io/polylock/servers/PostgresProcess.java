@@ -156,7 +156,7 @@ final class PostgresProcess implements ServerProcess {
             List<String> lines =
                     Files.readAllLines(data(supervisor.directory()).resolve("postmaster.pid"), StandardCharsets.UTF_8);
             return lines.size() > STATUS_LINE
-                    && lines.get(0).equals(Long.toString(supervisor.pid()))
+                    && lines.getFirst().equals(Long.toString(supervisor.pid()))
                     && ANSWERING.contains(lines.get(STATUS_LINE).strip());
         } catch (NoSuchFileException notYet) {
             return false;

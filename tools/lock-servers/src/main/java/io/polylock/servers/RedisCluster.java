@@ -94,7 +94,7 @@ public final class RedisCluster implements LockServer {
         return masters.stream()
                 .skip(1)
                 .map(node -> "," + node.server().host() + ":" + node.server().port())
-                .collect(Collectors.joining("", masters.get(0).server().url().replace("redis:", "redis+cluster:"), ""));
+                .collect(Collectors.joining("", masters.getFirst().server().url().replace("redis:", "redis+cluster:"), ""));
     }
 
     /** The nodes that were masters at the start. */
@@ -118,7 +118,7 @@ public final class RedisCluster implements LockServer {
                 .findFirst()
                 .orElseThrow()
                 .ask("CLUSTER", "KEYSLOT", key)
-                .get(0));
+                .getFirst());
     }
 
     /** Begins to move the slot of a key to another master. */
@@ -209,7 +209,7 @@ public final class RedisCluster implements LockServer {
         List<ClusterNode> all = allNodes().toList();
         for (ClusterNode node : all.subList(1, all.size())) {
             RedisServer server = node.server();
-            all.get(0).ask("CLUSTER", "MEET", server.host(), Integer.toString(server.port()));
+            all.getFirst().ask("CLUSTER", "MEET", server.host(), Integer.toString(server.port()));
         }
         for (int i = 0; i < replicas.size(); i++) {
             ClusterNode replica = replicas.get(i);

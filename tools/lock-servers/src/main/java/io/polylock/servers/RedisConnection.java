@@ -79,12 +79,11 @@ final class RedisConnection extends Connection {
     }
 
     private static void add(@Nullable Object answer, List<String> flat) {
-        if (answer instanceof List<?> parts) {
-            parts.forEach(part -> add(part, flat));
-        } else if (answer instanceof byte[] text) {
-            flat.add(new String(text, UTF_8));
-        } else if (answer != null) {
-            flat.add(answer.toString());
+        switch (answer) {
+            case null -> {}
+            case List<?> parts -> parts.forEach(part -> add(part, flat));
+            case byte[] text -> flat.add(new String(text, UTF_8));
+            default -> flat.add(answer.toString());
         }
     }
 }

@@ -108,11 +108,11 @@ public final class RedisSentinels implements LockServer {
     /** The URL {@code redis+sentinel://...}, with the addresses of the sentinels. */
     @Override
     public String url() {
-        String first = sentinels.get(0).host() + ":" + sentinels.get(0).port();
+        String first = sentinels.getFirst().host() + ":" + sentinels.getFirst().port();
         String all = sentinels.stream()
                 .map(sentinel -> sentinel.host() + ":" + sentinel.port())
                 .collect(Collectors.joining(","));
-        return master.urlAt(sentinels.get(0).port())
+        return master.urlAt(sentinels.getFirst().port())
                         .replace("redis:", "redis+sentinel:")
                         .replace(first, all)
                 + "/" + SERVICE;
@@ -125,7 +125,7 @@ public final class RedisSentinels implements LockServer {
 
     /** The server that was the first replica at the start. */
     public RedisServer replica() {
-        return replicas.get(0);
+        return replicas.getFirst();
     }
 
     /** The master and the replicas. */
@@ -141,7 +141,7 @@ public final class RedisSentinels implements LockServer {
     /** Makes the replica the master and the master the replica while both run, by a command to a sentinel. */
     public void changePlaces() {
         RedisServer newMaster = isMaster(master) ? replica() : master;
-        var _ = sentinels.get(0).ask("SENTINEL", "FAILOVER", SERVICE).toString();
+        var _ = sentinels.getFirst().ask("SENTINEL", "FAILOVER", SERVICE).toString();
         awaitMaster(newMaster);
     }
 
@@ -157,7 +157,7 @@ public final class RedisSentinels implements LockServer {
                 "a replica is the master",
                 () -> promoted.addAll(
                         replicas.stream().filter(this::isAgreedMaster).toList()));
-        return promoted.get(0);
+        return promoted.getFirst();
     }
 
     private boolean isAgreedMaster(RedisServer server) {

@@ -206,7 +206,7 @@ public final class RedisServer implements LockServer {
     public void awaitAcknowledgingReplicas() {
         BooleanSupplier acknowledged = () -> {
             ask("PUBLISH", "first", "write");
-            String replication = ask("INFO", "replication").get(0);
+            String replication = ask("INFO", "replication").getFirst();
             return replication.contains("state=online") && !replication.contains(",offset=0,");
         };
         if (!Await.slowlyWithin(LIMIT.multipliedBy(3), acknowledged)) {

@@ -71,7 +71,7 @@ public record UrlSyntax(
                 ("a jdbc URL must be jdbc:%1$s://host:port/database?user=name&password=secret or"
                                 + " jdbc:%1$s://name:secret@host:port/database, and '@', ':', '/' and '?' in a name or password must be"
                                 + " percent-encoded")
-                        .formatted(subprotocols.get(0)));
+                        .formatted(subprotocols.getFirst()));
     }
 
     /** Whether the URL contains no password that the driver would write into its messages. */

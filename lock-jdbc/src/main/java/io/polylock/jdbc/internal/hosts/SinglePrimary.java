@@ -181,7 +181,7 @@ public final class SinglePrimary implements SqlSupplier<Connection> {
             }
         }
         Succession next = new Succession(
-                candidates.get(0), hosts.names(), survey, hosts.threads().clock());
+                candidates.getFirst(), hosts.names(), survey, hosts.threads().clock());
         primary.ifPresent(former ->
                 SafeLog.log(Level.INFO, "the locks move from the host " + former.host() + " to " + next.host()));
         boolean isSameData = primary.filter(former -> former.peers(survey).contains(next.host()))

@@ -123,7 +123,7 @@ final class MySqlBatchRenewal implements BatchStatements {
                         request -> request.owner().value() + request.name(),
                         request -> request,
                         BinaryOperator.maxBy(Comparator.comparing(LockRequest::ttl))));
-        if (requests.get(0).isRead()) {
+        if (requests.getFirst().isRead()) {
             BoundSql sql = table.readStatements(connection).renewAll(leases.values());
             return timed.update(connection, sql, onServer).count() / ReadStatements.COUNT_OF_A_CHANGE;
         }
@@ -140,7 +140,7 @@ final class MySqlBatchRenewal implements BatchStatements {
             List<LockRequest> requests, Function<LockRequest, RenewResult> ifHeld, Deadline deadline) {
         Map<String, LockRow> rows;
         try {
-            LockRow.Columns columns = LockRow.Columns.of(requests.get(0));
+            LockRow.Columns columns = LockRow.Columns.of(requests.getFirst());
             rows = executor.run(deadline, connection -> table.rows(connection, names(requests), columns));
         } catch (LockBackendException e) {
             return BatchStatements.allFailed(requests, errors.unknown("did not tell which leases it has renewed", e));

@@ -217,7 +217,7 @@ final class MySqlTable {
                     String writable = row.getBoolean(2) ? "TRUE" : MySqlStatements.WRITABLE;
                     return new Server(named.or(() -> current).orElseThrow(this::noDatabase), writable, row.getInt(3));
                 })
-                .get(0);
+                .getFirst();
     }
 
     private LockBackendException noDatabase() {

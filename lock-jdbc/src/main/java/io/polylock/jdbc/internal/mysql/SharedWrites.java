@@ -73,7 +73,7 @@ final class SharedWrites {
     Map<String, Decision<Acquisition>> acquireAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         return attempt(requests, MAY_BE_GRANTED, sorted -> {
-            boolean isRead = sorted.get(0).isRead();
+            boolean isRead = sorted.getFirst().isRead();
             BoundSql sql = isRead
                     ? table.readStatements(connection).acquireAll(sorted, interest)
                     : table.statements(connection).acquireAll(sorted, rows(sorted), interest);
@@ -89,7 +89,7 @@ final class SharedWrites {
     Map<String, Decision<ReleaseResult>> releaseAll(TimedConnection connection, List<LockRequest> requests)
             throws SQLException {
         return attempt(requests, MAY_BE_RELEASED, sorted -> {
-            boolean isRead = sorted.get(0).isRead();
+            boolean isRead = sorted.getFirst().isRead();
             BoundSql sql = isRead
                     ? table.readStatements(connection).releaseAll(sorted, rows(sorted))
                     : table.statements(connection).releaseAll(sorted, rows(sorted));
@@ -133,9 +133,9 @@ final class SharedWrites {
     private Map<String, Decision<Acquisition>> readResults(
             TimedConnection connection, List<LockRequest> requests, long start) {
         List<String> names = new ArrayList<>(names(requests));
-        names.addAll(Collections.nCopies(rows(requests) - names.size(), names.get(0)));
+        names.addAll(Collections.nCopies(rows(requests) - names.size(), names.getFirst()));
         try {
-            Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.get(0)));
+            Map<String, LockRow> rows = table.rows(connection, names, LockRow.Columns.of(requests.getFirst()));
             return bySubject(
                     requests,
                     request -> Optional.ofNullable(rows.get(request.name().value()))

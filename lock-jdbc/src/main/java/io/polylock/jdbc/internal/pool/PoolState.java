@@ -87,7 +87,7 @@ public final class PoolState {
 
     /** The number of operations that may run at a time. */
     public int concurrency() {
-        return Math.max(1, Math.min(MAXIMUM_CONCURRENT, size()));
+        return Math.clamp(size(), 1, MAXIMUM_CONCURRENT);
     }
 
     /** The maximum size of the pool, or {@link Integer#MAX_VALUE} if it is unknown. */
@@ -174,7 +174,7 @@ public final class PoolState {
         return url().flatMap(url -> syntaxes.stream()
                         .filter(syntax -> syntax.isFor(url) && !syntax.isSafe(url))
                         .findAny())
-                .map(syntax -> errors.unsafePoolUrl(syntax.subprotocols().get(0)))
+                .map(syntax -> errors.unsafePoolUrl(syntax.subprotocols().getFirst()))
                 .orElseGet(() -> errors.noConnection(failure));
     }
 

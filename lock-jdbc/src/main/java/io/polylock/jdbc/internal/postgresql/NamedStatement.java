@@ -47,7 +47,7 @@ record NamedStatement(Connection connection, Parsed parsed, Deadline waitEnd) {
     /** Executes the statement and returns its row. Empty if it has none. */
     <T> Optional<T> row(Map<String, ?> values, RowMapper<T> reader) throws SQLException {
         List<T> rows = rows(values, reader);
-        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.get(0));
+        return rows.isEmpty() ? Optional.empty() : Optional.of(rows.getFirst());
     }
 
     /** Executes the statement and returns its rows by their column {@code subject}. */

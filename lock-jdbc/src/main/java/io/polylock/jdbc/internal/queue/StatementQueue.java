@@ -46,7 +46,7 @@ public final class StatementQueue<R> {
         /** Selects the statement by the mode of the requests. */
         static <R> SharedStatement<R> byMode(SharedStatement<R> ofWriters, SharedStatement<R> ofReaders) {
             return (connection, requests) ->
-                    (requests.get(0).isRead() ? ofReaders : ofWriters).run(connection, requests);
+                    (requests.getFirst().isRead() ? ofReaders : ofWriters).run(connection, requests);
         }
     }
 
