@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.micrometer;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Counter;
@@ -75,12 +78,12 @@ class PolylockMetricsTest {
                 .isEqualTo(3);
     }
 
-    @Test
-    void aHoldIsTimedWithItsOutcome() {
-        metrics.released(new Released("orders/1", ReleaseOutcome.NOT_HELD, SECOND, 1));
+    @ParameterizedTest
+    @CsvSource({"RELEASED, released", "NOT_HELD, not_held", "UNKNOWN, unknown"})
+    void aHoldIsTimedWithItsOutcome(ReleaseOutcome outcome, String tag) {
+        metrics.released(new Released("orders/1", outcome, SECOND, 1));
 
-        assertThat(timer("polylock.hold", "outcome", "not_held").totalTime(TimeUnit.SECONDS))
-                .isEqualTo(1);
+        assertThat(timer("polylock.hold", "outcome", tag).totalTime(TimeUnit.SECONDS)).isEqualTo(1);
     }
 
     @Test
@@ -90,15 +93,15 @@ class PolylockMetricsTest {
         assertThat(timer("polylock.renewal.age").max(TimeUnit.SECONDS)).isEqualTo(25);
     }
 
-    @Test
-    void everyCauseOfALossIsZeroBeforeTheFirstLoss() {
+    @ParameterizedTest
+    @ValueSource(strings = {"closed", "expired", "max_hold", "revoked", "taken", "unreachable"})
+    void eachCauseOfALossIsCountedFromZero(String tag) {
         metrics.acquired(acquired("orders/1", 1));
+        assertThat(registry.get("polylock.lost").counters()).hasSameSizeAs(LossCause.values());
+        assertThat(lost(tag).count()).isZero();
 
-        for (LossCause cause : LossCause.values()) {
-            assertThat(lost(cause.name().toLowerCase(Locale.ROOT)).count()).isZero();
-        }
-        metrics.lost(new Lost("orders/1", LossCause.MAX_HOLD, SECOND, 1));
-        assertThat(lost("max_hold").count()).isEqualTo(1);
+        metrics.lost(new Lost("orders/1", LossCause.valueOf(tag.toUpperCase(Locale.ROOT)), SECOND, 1));
+        assertThat(lost(tag).count()).isEqualTo(1);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -170,6 +171,38 @@ class StoreSelectionTest {
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
                         .hasMessageContaining("correct the properties polylock.*"));
+    }
+
+    @Test
+    void theOptionsOfTheManagerHaveEachLimit() {
+        runner.withPropertyValues(
+                        "polylock.url=memory:StoreSelectionTest",
+                        "polylock.answer-within=11s",
+                        "polylock.close-grace=12s",
+                        "polylock.connect-within=13s",
+                        "polylock.max-waiting-calls=14")
+                .run(context -> {
+                    ManagerOptions options = context.getBean(ManagerOptions.class);
+                    assertThat(options.answerWithin()).hasSeconds(11);
+                    assertThat(options.closeGrace()).hasSeconds(12);
+                    assertThat(options.connectWithin()).hasSeconds(13);
+                    assertThat(options.maxWaitingCalls()).isEqualTo(14);
+                });
+    }
+
+    static class Job {
+        @Locked("job")
+        public Duration remaining() {
+            return CurrentLease.get().remaining();
+        }
+    }
+
+    @Test
+    void aLockedMethodHasTheTtlOfTheProperty() {
+        runner.withPropertyValues("polylock.url=memory:StoreSelectionTest", "polylock.ttl=1h")
+                .withBean(Job.class)
+                .run(context -> assertThat(context.getBean(Job.class).remaining())
+                        .isBetween(Duration.ofMinutes(50), Duration.ofHours(1)));
     }
 
     @Test
