@@ -47,7 +47,7 @@ final class ManagerLifetime implements SmartInitializingSingleton, ApplicationLi
     @Override
     public void afterSingletonsInstantiated() {
         beans.getBeanProvider(LockManager.class).ifUnique(methods::checkAgainst);
-        Stream.of(Transactions.class, StaleData.class, ObservationRegistry.class)
+        Stream.of(Transactions.class, StaleData.class, ObservationRegistry.class, LockTimeoutTranslator.class)
                 .forEach(type -> beans.getBeanProvider(type).getIfUnique());
         names(LockManager.class)
                 .filter(name -> !OF_STARTER.contains(name) && beans.containsSingleton(name))
@@ -67,14 +67,8 @@ final class ManagerLifetime implements SmartInitializingSingleton, ApplicationLi
                 .toList());
         List<String> callers = new ArrayList<>(List.of(beans.getSingletonNames()));
         callers.removeAll(needed);
-        Collections.reverse(callers);
         names(LockManager.class)
-                .forEach(manager -> callers.forEach(caller -> beans.registerDependentBean(manager, caller)));
-        if (!methods.all().isEmpty()
-                && beans.getBean("polylockAdvisor", Advisor.class).getAdvice()
-                        instanceof LockedInterceptor interceptor) {
-            beans.getBeanProvider(LockManager.class).ifUnique(manager -> interceptor.beforeShutdown());
-        }
+                .forEach(manager -> callers.reversed().forEach(caller -> beans.registerDependentBean(manager, caller)));
     }
 
     @Override

@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** The leases that a thread holds in one of the two reentrant ways. The other way shares them, so that no thread waits for itself. */
+/**
+ * The leases that a thread holds in one of the two reentrant ways. The other way shares them, so that no thread waits for itself.
+ * A caller that may have a proxy of the manager passes the result of {@link #behindProxy}.
+ */
 public final class ThreadHolds {
 
     public static final ThreadHolds OF_THREAD_LOCKS = new ThreadHolds();
@@ -35,8 +38,8 @@ public final class ThreadHolds {
 
     private ThreadHolds() {}
 
-    /** A manager and its proxy share their holds. */
-    private static LockManager behindProxy(LockManager manager) {
+    /** Returns the manager to which a proxy passes its calls now, or else the manager itself. */
+    public static LockManager behindProxy(LockManager manager) {
         return ThreadLocks.of(manager) instanceof OfManager locks ? locks.manager() : manager;
     }
 
@@ -44,7 +47,7 @@ public final class ThreadHolds {
     public Runnable add(LockManager manager, Offer offer) {
         Map<List<Object>, Offer> ofThread = Objects.requireNonNullElseGet(offers.get(), ConcurrentHashMap::new);
         offers.set(ofThread);
-        List<Object> key = List.of(behindProxy(manager), offer.lease().lockName());
+        List<Object> key = List.of(manager, offer.lease().lockName());
         ofThread.put(key, offer);
         return () -> {
             ofThread.remove(key);
@@ -55,6 +58,6 @@ public final class ThreadHolds {
     }
 
     public Optional<Offer> find(LockManager manager, String name) {
-        return Optional.ofNullable(offers.get()).map(ofThread -> ofThread.get(List.of(behindProxy(manager), name)));
+        return Optional.ofNullable(offers.get()).map(ofThread -> ofThread.get(List.of(manager, name)));
     }
 }

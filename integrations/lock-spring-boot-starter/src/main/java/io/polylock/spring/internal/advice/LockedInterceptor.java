@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.advice;
 
+import io.polylock.engine.internal.integration.ThreadHolds;
 import io.micrometer.observation.ObservationRegistry;
 import io.polylock.LockManager;
 import io.polylock.spring.LockTimeoutTranslator;
@@ -65,12 +66,6 @@ public final class LockedInterceptor implements MethodInterceptor {
         return run(invocation, method, method.locksFor(invocation));
     }
 
-    /** Finds the beans of a call now, because Spring 6.1 forgets a bean before it destroys those that depend on it. */
-    public void beforeShutdown() {
-        Stream.<SingletonSupplier<?>>of(manager, transactions, observationRegistry, caches, staleData, translator)
-                .forEach(SingletonSupplier::obtain);
-    }
-
     /** Proceeds with an invocation under these locks. */
     public @Nullable Object run(MethodInvocation invocation, LockedMethod method, SortedMap<String, LockSettings> locks)
             throws Throwable {
@@ -81,6 +76,7 @@ public final class LockedInterceptor implements MethodInterceptor {
                 locks,
                 Attempts.of(method, onProxy, () -> Retries.areOutsideOfLock(onProxy)),
                 manager.obtain(),
+                ThreadHolds.behindProxy(manager.obtain()),
                 observationRegistry.obtain(),
                 staleData.obtain(),
                 fence,

@@ -86,7 +86,7 @@ public final class BlockingCall {
     @SuppressWarnings("LockNotBeforeTry") // One finally block unlocks them all.
     private HeldLocks acquire(Set<String> names, Duration wait) throws InterruptedException {
         List<ThreadHolds.Offer> offers = names.stream()
-                .flatMap(name -> ThreadHolds.OF_THREAD_LOCKS.find(call.manager(), name).stream())
+                .flatMap(name -> ThreadHolds.OF_THREAD_LOCKS.find(call.managerBehindProxy(), name).stream())
                 .toList();
         List<Lease> leases = new ArrayList<>();
         Set<String> others = new TreeSet<>(names);

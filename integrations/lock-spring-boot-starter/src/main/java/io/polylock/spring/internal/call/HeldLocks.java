@@ -53,7 +53,7 @@ public final class HeldLocks {
 
     /** @param release releases the leases, and throws if one of them was lost */
     HeldLocks(LockedCall call, List<Lease> leases, Runnable release) {
-        this.manager = call.manager();
+        this.manager = call.managerBehindProxy();
         this.acquiredBy = call.method();
         this.settings = call.locks();
         this.attempts = call.attempts();
@@ -75,7 +75,7 @@ public final class HeldLocks {
      */
     public static List<HeldLocks> joinedBy(LockedCall call, List<HeldLocks> held) {
         List<HeldLocks> joined = held.stream()
-                .filter(locks -> locks.manager.equals(call.manager())
+                .filter(locks -> locks.manager.equals(call.managerBehindProxy())
                         && locks.leasesOf(call.names()).findAny().isPresent())
                 .toList();
         joined.forEach(
@@ -273,7 +273,7 @@ public final class HeldLocks {
             }
         }
         if (!losses.isEmpty()) {
-            throw losses.get(0);
+            throw losses.getFirst();
         }
     }
 }

@@ -21,13 +21,19 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.aop.support.AopUtils;
 
-/** One call of a {@link Locked} method, and the locks that it needs. */
+/**
+ * One call of a {@link Locked} method, and the locks that it needs.
+ *
+ * @param manager acquires the locks, and may be a proxy
+ * @param managerBehindProxy identifies the locks, so that calls through different proxies of one manager share them
+ */
 public record LockedCall(
         MethodInvocation invocation,
         LockedMethod method,
         SortedMap<String, LockSettings> locks,
         Attempts attempts,
         LockManager manager,
+        LockManager managerBehindProxy,
         ObservationRegistry observationRegistry,
         StaleData staleData,
         CallFence fence,
