@@ -24,8 +24,8 @@
       {"group": "org.jdbi", "module": "jdbi3-core", "version": {"requires": "${jdbi.version}"}, "excludes": [
         {"group": "org.slf4j", "module": "*"}]},
       {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
-      {"group": "com.zaxxer", "module": "HikariCP", "version": {"requires": "[5.0,)", "prefers": "${hikaricp.version}"}},
-      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.6,)", "prefers": "${postgresql.version}"}}
+      {"group": "com.zaxxer", "module": "HikariCP", "version": {"requires": "[7.0,)", "prefers": "${hikaricp.version}"}},
+      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.7,)", "prefers": "${postgresql.version}"}}
     </gradle.dependencies>
   </properties>
 

@@ -21,7 +21,7 @@
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
-      {"group": "org.mongodb", "module": "mongodb-driver-sync", "version": {"requires": "[4.11,)", "prefers": "${mongodb.version}"}}
+      {"group": "org.mongodb", "module": "mongodb-driver-sync", "version": {"requires": "[5.6,)", "prefers": "${mongodb.version}"}}
     </gradle.dependencies>
   </properties>
 

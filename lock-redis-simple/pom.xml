@@ -22,7 +22,7 @@
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
-      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}}
+      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[7.0,)", "prefers": "${jedis.version}"}}
     </gradle.dependencies>
   </properties>
 

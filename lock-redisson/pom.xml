@@ -24,25 +24,25 @@
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
-      {"group": "org.redisson", "module": "redisson", "version": {"requires": "[3.52,)", "prefers": "${redisson.version}"}, "excludes": [
+      {"group": "org.redisson", "module": "redisson", "version": {"requires": "[4.7,)", "prefers": "${redisson.version}"}, "excludes": [
         {"group": "io.netty", "module": "*"},
         {"group": "io.projectreactor", "module": "*"},
         {"group": "io.reactivex.rxjava3", "module": "*"},
         {"group": "net.bytebuddy", "module": "*"},
         {"group": "org.slf4j", "module": "*"},
         {"group": "org.yaml", "module": "*"}]},
-      {"group": "io.netty", "module": "netty-buffer", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-codec", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-common", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-handler", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-resolver", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-resolver-dns", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.netty", "module": "netty-transport", "version": {"requires": "[4.1.101,)", "prefers": "${gradle.netty}"}},
-      {"group": "io.projectreactor", "module": "reactor-core", "version": {"requires": "[3.6,)", "prefers": "3.8.5"}},
-      {"group": "io.reactivex.rxjava3", "module": "rxjava", "version": {"requires": "[3.1.8,)", "prefers": "3.1.12"}},
-      {"group": "net.bytebuddy", "module": "byte-buddy", "version": {"requires": "[1.14,)", "prefers": "1.18.2"}},
+      {"group": "io.netty", "module": "netty-buffer", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-codec", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-common", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-handler", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-resolver-dns", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.netty", "module": "netty-transport", "version": {"requires": "[4.2,)", "prefers": "${gradle.netty}"}},
+      {"group": "io.projectreactor", "module": "reactor-core", "version": {"requires": "[3.8,)", "prefers": "3.8.5"}},
+      {"group": "io.reactivex.rxjava3", "module": "rxjava", "version": {"requires": "[3.1.12,)", "prefers": "3.1.12"}},
+      {"group": "net.bytebuddy", "module": "byte-buddy", "version": {"requires": "[1.17,)", "prefers": "1.18.2"}},
       {"group": "org.slf4j", "module": "slf4j-api", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
-      {"group": "org.yaml", "module": "snakeyaml", "version": {"requires": "[2.2,)", "prefers": "2.6"}}
+      {"group": "org.yaml", "module": "snakeyaml", "version": {"requires": "[2.5,)", "prefers": "2.6"}}
     </gradle.dependencies>
   </properties>
 

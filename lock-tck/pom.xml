@@ -21,7 +21,7 @@
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
-      {"group": "org.junit.jupiter", "module": "junit-jupiter-api", "version": {"requires": "[5.12,)", "prefers": "${junit.version}"}}
+      {"group": "org.junit.jupiter", "module": "junit-jupiter-api", "version": {"requires": "[6.0,)", "prefers": "${junit.version}"}}
     </gradle.dependencies>
   </properties>
 

@@ -18,11 +18,10 @@
   <description>Reports waits, holds, lost leases and late renewals to a Micrometer registry.</description>
 
   <properties>
-    <!-- also runs with 1.15: -Dmicrometer.version=1.15.12 -->
     <micrometer.version>1.18.1</micrometer.version>
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
-      {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.12,)", "prefers": "${micrometer.version}"}}
+      {"group": "io.micrometer", "module": "micrometer-core", "version": {"requires": "[1.16,)", "prefers": "${micrometer.version}"}}
     </gradle.dependencies>
   </properties>
 

@@ -21,9 +21,9 @@
     <gradle.phase>process-resources</gradle.phase>
     <!-- commons-codec has an old version that is a date, at which Gradle fails -->
     <gradle.dependencies>
-      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[5.0,)", "prefers": "${jedis.version}"}},
-      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.6,)", "prefers": "${postgresql.version}"}},
-      {"group": "org.testcontainers", "module": "testcontainers", "version": {"requires": "[1.21,)", "prefers": "${testcontainers.version}"}, "excludes": [
+      {"group": "redis.clients", "module": "jedis", "version": {"requires": "[7.0,)", "prefers": "${jedis.version}"}},
+      {"group": "org.postgresql", "module": "postgresql", "version": {"requires": "[42.7,)", "prefers": "${postgresql.version}"}},
+      {"group": "org.testcontainers", "module": "testcontainers", "version": {"requires": "[2.0,)", "prefers": "${testcontainers.version}"}, "excludes": [
         {"group": "org.apache.commons", "module": "commons-compress"}]},
       {"group": "org.signal", "module": "embedded-redis", "version": {"requires": "${embedded-redis.version}"}, "excludes": [
         {"group": "*", "module": "*"}]},
@@ -32,8 +32,8 @@
       {"group": "org.apache.commons", "module": "commons-compress", "version": {"requires": "${commons-compress.version}"}, "excludes": [
         {"group": "commons-codec", "module": "*"},
         {"group": "org.apache.commons", "module": "*"}]},
-      {"group": "commons-codec", "module": "commons-codec", "version": {"requires": "[1.18,2)", "prefers": "1.19.0"}},
-      {"group": "org.apache.commons", "module": "commons-lang3", "version": {"requires": "[3.17,)", "prefers": "3.18.0"}}
+      {"group": "commons-codec", "module": "commons-codec", "version": {"requires": "[1.19,2)", "prefers": "1.19.0"}},
+      {"group": "org.apache.commons", "module": "commons-lang3", "version": {"requires": "[3.19,)", "prefers": "3.20.0"}}
     </gradle.dependencies>
   </properties>
 

@@ -23,8 +23,8 @@
       {"group": "io.polylock", "module": "lock-tck", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-redis-simple", "version": {"requires": "${project.version}"}},
       {"group": "io.polylock", "module": "lock-mongodb", "version": {"requires": "${project.version}"}},
-      {"group": "org.junit.platform", "module": "junit-platform-launcher", "version": {"requires": "[1.12,)", "prefers": "${junit.version}"}},
-      {"group": "org.junit.jupiter", "module": "junit-jupiter-engine", "version": {"requires": "[5.12,)", "prefers": "${junit.version}"}},
+      {"group": "org.junit.platform", "module": "junit-platform-launcher", "version": {"requires": "[6.0,)", "prefers": "${junit.version}"}},
+      {"group": "org.junit.jupiter", "module": "junit-jupiter-engine", "version": {"requires": "[6.0,)", "prefers": "${junit.version}"}},
       {"group": "org.slf4j", "module": "slf4j-jdk14", "version": {"requires": "[2.0,)", "prefers": "${slf4j.version}"}},
       {"group": "info.picocli", "module": "picocli", "version": {"requires": "${picocli.version}"}},
       {"group": "com.j2html", "module": "j2html", "version": {"requires": "${j2html.version}"}}

@@ -30,25 +30,25 @@ class GradleMetadataTest {
 
     private static final Path ROOT = Path.of(System.getProperty("polylock.root"));
 
-    /** The versions of Spring Boot 3.2.12 by group or by artifact. The libraries of the test kit and its servers have those of 3.5.16. */
+    /** The versions of Spring Boot 4.0.0 by group or by artifact. */
     private static final Map<String, String> MANAGED = Map.ofEntries(
-            Map.entry("com.zaxxer", "5.0.1"),
-            Map.entry("commons-codec", "1.18.0"),
-            Map.entry("io.micrometer", "1.12.13"),
-            Map.entry("io.netty", "4.1.115"),
-            Map.entry("io.projectreactor", "3.6.12"),
-            Map.entry("io.reactivex.rxjava3", "3.1.9"),
-            Map.entry("net.bytebuddy", "1.14.19"),
-            Map.entry("org.apache.commons:commons-lang3", "3.17.0"),
-            Map.entry("org.junit.jupiter", "5.12.2"),
-            Map.entry("org.junit.platform", "1.12.2"),
-            Map.entry("org.mongodb", "4.11.5"),
-            Map.entry("org.postgresql", "42.6.2"),
-            Map.entry("org.slf4j", "2.0.16"),
-            Map.entry("org.springframework.boot", "3.2.12"),
-            Map.entry("org.testcontainers", "1.21.4"),
-            Map.entry("org.yaml", "2.2"),
-            Map.entry("redis.clients", "5.0.2"));
+            Map.entry("com.zaxxer", "7.0.2"),
+            Map.entry("commons-codec", "1.19.0"),
+            Map.entry("io.micrometer", "1.16.0"),
+            Map.entry("io.netty", "4.2.7"),
+            Map.entry("io.projectreactor", "3.8.0"),
+            Map.entry("io.reactivex.rxjava3", "3.1.12"),
+            Map.entry("net.bytebuddy", "1.17.8"),
+            Map.entry("org.apache.commons:commons-lang3", "3.19.0"),
+            Map.entry("org.junit.jupiter", "6.0.1"),
+            Map.entry("org.junit.platform", "6.0.1"),
+            Map.entry("org.mongodb", "5.6.1"),
+            Map.entry("org.postgresql", "42.7.8"),
+            Map.entry("org.slf4j", "2.0.17"),
+            Map.entry("org.springframework.boot", "4.0.0"),
+            Map.entry("org.testcontainers", "2.0.2"),
+            Map.entry("org.yaml", "2.5"),
+            Map.entry("redis.clients", "7.0.0"));
 
     /** Libraries of libraries that Spring Boot does not manage, or that have had their last version. */
     private static final Set<String> HARMLESS = Set.of(
@@ -104,7 +104,7 @@ class GradleMetadataTest {
 
         Metadata metadata =
                 new Gson().fromJson(Files.readString(directory.resolve("target/gradle-module.json")), Metadata.class);
-        List<Library> libraries = metadata.variants().get(0).dependencies();
+        List<Library> libraries = metadata.variants().getFirst().dependencies();
         List<String> needed = new ArrayList<>(inPom);
         needed.add("io.polylock:lock-api");
         for (Library library : libraries) {
