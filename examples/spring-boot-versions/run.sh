@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 root=../..
-[ $# -gt 0 ] || set -- 3.2.12 3.5.16 4.0.10 4.1.3 4.2.1
+[ $# -gt 0 ] || set -- 4.0.10 4.1.3 4.2.1
 version=$(sed -n 's|.*<polylock>\(.*\)</polylock>.*|\1|p' pom.xml)
 
 maven() { mvn -q -B -ntp "$@"; }
@@ -21,6 +21,6 @@ for boot; do
   class_path=target/classes:$(cat target/class-path.txt)
   javac -parameters -proc:none -cp "$class_path" -d target/classes src/main/java/com/example/shop/*.java
   echo "Spring Boot $boot:"
-  java -cp "$class_path" com.example.shop.Shop
   java -cp "$class_path" com.example.shop.LockedShop
+  java -cp "$class_path" com.example.shop.Shop
 done

@@ -28,7 +28,7 @@
     <gradle.phase>process-resources</gradle.phase>
     <gradle.dependencies>
       {"group": "${project.groupId}", "module": "lock-engine", "version": {"requires": "${project.version}"}},
-      {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[3.2,)", "prefers": "${spring-boot.version}"}}
+      {"group": "org.springframework.boot", "module": "spring-boot-starter", "version": {"requires": "[4.0,)", "prefers": "${spring-boot.version}"}}
     </gradle.dependencies>
   </properties>
 
@@ -101,6 +101,11 @@
     <dependency>
       <groupId>org.springframework.data</groupId>
       <artifactId>spring-data-mongodb</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-mongodb</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

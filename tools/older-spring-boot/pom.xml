@@ -2,7 +2,7 @@
 <!-- SPDX-License-Identifier: Apache-2.0 -->
 <!--
   Runs the compiled unit tests of the starter and of lock-micrometer with the libraries that an older Spring Boot selects:
-  mvn verify -Dboot=3.2 -pl tools/older-spring-boot -am
+  mvn verify -Dboot=4.0 -pl tools/older-spring-boot -am
   It has no parent, because the parent's versions would override those of Spring Boot.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
@@ -16,6 +16,8 @@
   <packaging>pom</packaging>
 
   <properties>
+    <!-- the tests that a line does not run -->
+    <left-out/>
     <maven.deploy.skip>true</maven.deploy.skip>
     <root>${maven.multiModuleProjectDirectory}</root>
   </properties>
@@ -59,17 +61,19 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-jdbc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-data-redis</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-data-mongodb</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-orm</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-r2dbc</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-webflux</artifactId></dependency>
     <dependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId></dependency>
-    <dependency><groupId>org.springframework.data</groupId><artifactId>spring-data-mongodb</artifactId></dependency>
-    <dependency><groupId>org.springframework.retry</groupId><artifactId>spring-retry</artifactId><version>2.0.12</version></dependency>
+    <dependency><groupId>org.springframework.kafka</groupId><artifactId>spring-kafka</artifactId></dependency>
+    <dependency><groupId>org.springframework.retry</groupId><artifactId>spring-retry</artifactId><version>2.0.13</version></dependency>
     <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId></dependency>
-    <dependency><groupId>io.github.resilience4j</groupId><artifactId>resilience4j-spring6</artifactId><version>2.3.0</version></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>context-propagation</artifactId><version>1.1.3</version></dependency>
+    <dependency><groupId>io.github.resilience4j</groupId><artifactId>resilience4j-spring6</artifactId><version>2.4.0</version></dependency>
+    <dependency><groupId>io.micrometer</groupId><artifactId>context-propagation</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>io.r2dbc</groupId><artifactId>r2dbc-h2</artifactId></dependency>
     <dependency><groupId>org.apache.tomcat.embed</groupId><artifactId>tomcat-embed-websocket</artifactId></dependency>
@@ -77,11 +81,11 @@
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>3.27.7</version></dependency>
     <dependency><groupId>org.hibernate.orm</groupId><artifactId>hibernate-core</artifactId></dependency>
     <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId></dependency>
-    <dependency><groupId>org.jooq</groupId><artifactId>jooq</artifactId><version>3.19.39</version></dependency>
+    <dependency><groupId>org.jooq</groupId><artifactId>jooq</artifactId><version>3.21.10</version></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId></dependency>
     <dependency><groupId>org.mongodb</groupId><artifactId>mongodb-driver-reactivestreams</artifactId></dependency>
-    <dependency><groupId>org.mybatis</groupId><artifactId>mybatis</artifactId><version>3.5.19</version></dependency>
-    <dependency><groupId>org.mybatis</groupId><artifactId>mybatis-spring</artifactId><version>4.0.0</version></dependency>
+    <dependency><groupId>org.mybatis</groupId><artifactId>mybatis</artifactId><version>3.6.0</version></dependency>
+    <dependency><groupId>org.mybatis</groupId><artifactId>mybatis-spring</artifactId><version>4.1.0</version></dependency>
   </dependencies>
 
   <build>
@@ -94,12 +98,10 @@
           <failIfNoTests>true</failIfNoTests>
           <forkedProcessTimeoutInSeconds>1200</forkedProcessTimeoutInSeconds>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC "-Djava.util.logging.config.file=${root}/.mvn/test-logging.properties"</argLine>
-          <excludes><exclude>**/*$*, Kafka*, ${left-out}</exclude></excludes>
+          <excludes><exclude>**/*$*, ${left-out}</exclude></excludes>
           <systemPropertyVariables>
             <polylock.root>${root}</polylock.root>
             <spring-boot.version>${boot.version}</spring-boot.version>
-            <!-- On Spring Boot 3 it would replace the DataSource, because the tests have an R2DBC driver. -->
-            <spring.autoconfigure.exclude>org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration</spring.autoconfigure.exclude>
           </systemPropertyVariables>
         </configuration>
         <executions>
@@ -124,21 +126,10 @@
 
   <profiles>
     <profile>
-      <id>boot-3.2</id>
-      <activation><property><name>boot</name><value>3.2</value></property></activation>
+      <id>boot-4.0</id>
+      <activation><property><name>boot</name><value>4.0</value></property></activation>
       <properties>
-        <boot.version>3.2.12</boot.version>
-        <!-- Its MongoDB driver is too old for lock-mongodb, and its Prometheus registry is in another package. -->
-        <left-out>SpringBoot4*, Mongo*, PrometheusTest</left-out>
-      </properties>
-    </profile>
-    <profile>
-      <id>boot-3.5</id>
-      <activation><property><name>boot</name><value>3.5</value></property></activation>
-      <properties>
-        <boot.version>3.5.16</boot.version>
-        <!-- These features need Spring Boot 4. -->
-        <left-out>SpringBoot4*</left-out>
+        <boot.version>4.0.10</boot.version>
       </properties>
     </profile>
     <profile>
@@ -146,12 +137,9 @@
       <activation><property><name>boot</name><value>4.1</value></property></activation>
       <properties>
         <boot.version>4.1.3</boot.version>
-        <!-- They run on 3.5 and on the newest line. -->
+        <!-- They run on 4.0 and on the newest line. -->
         <left-out>Mongo*, *CombinationsTest</left-out>
       </properties>
-      <dependencies>
-        <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId></dependency>
-      </dependencies>
     </profile>
   </profiles>
 </project>

@@ -20,6 +20,10 @@ final class ChangedDefaults implements SmartInitializingSingleton {
 
     private static final Log LOG = LogFactory.getLog(ChangedDefaults.class);
 
+    // Spring Boot has a bean with the name of each configuration that it has selected.
+    private static final String HIKARI_OF_BOOT = "org.springframework.boot.jdbc.autoconfigure.DataSourceConfiguration$Hikari";
+    private static final String JCACHE_OF_BOOT = "org.springframework.boot.cache.autoconfigure.JCacheCacheConfiguration";
+
     /** The types of Spring Boot's other pools, by the prefix of their settings. */
     private static final Map<String, String> POOLS = Map.of(
             "spring.datasource.tomcat", "org.apache.tomcat.jdbc.pool.DataSource",
@@ -37,7 +41,7 @@ final class ChangedDefaults implements SmartInitializingSingleton {
     @Override
     public void afterSingletonsInstantiated() {
         if (hasModule("io.polylock.jdbc.JdbcLockBackend")
-                && isActive("DataSourceConfiguration$Hikari")
+                && beans.containsBeanDefinition(HIKARI_OF_BOOT)
                 && !environment.containsProperty("spring.datasource.type")) {
             POOLS.forEach((prefix, type) -> {
                 if (hasSettings(prefix)) {
@@ -47,7 +51,7 @@ final class ChangedDefaults implements SmartInitializingSingleton {
             });
         }
         if (hasModule("io.polylock.redisson.RedissonLockBackend")
-                && isActive("JCacheCacheConfiguration")
+                && beans.containsBeanDefinition(JCACHE_OF_BOOT)
                 && !environment.containsProperty("spring.cache.type")
                 && !hasSettings("spring.cache.jcache")) {
             LOG.warn("Spring Boot keeps the caches in JCache, because lock-redisson brings a provider of it: set"
@@ -57,11 +61,6 @@ final class ChangedDefaults implements SmartInitializingSingleton {
 
     private boolean hasModule(String backend) {
         return ClassUtils.isPresent(backend, beans.getBeanClassLoader());
-    }
-
-    /** The packages of these classes differ between the versions of Spring Boot. */
-    private boolean isActive(String configuration) {
-        return Stream.of(beans.getBeanDefinitionNames()).anyMatch(name -> name.endsWith("." + configuration));
     }
 
     private boolean hasSettings(String prefix) {

@@ -26,11 +26,7 @@ import org.springframework.web.servlet.mvc.annotation.ResponseStatusExceptionRes
 import reactor.core.publisher.Mono;
 
 /** Answers 409 for a taken lock or a refused claim, and 503 for a failed store, after the exception handlers of the application have declined. */
-@AutoConfiguration(
-        beforeName = {
-            "org.springframework.boot.autoconfigure.web.reactive.error.ErrorWebFluxAutoConfiguration",
-            "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration"
-        })
+@AutoConfiguration(beforeName = "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration")
 @ConditionalOnClass(ResponseStatusException.class)
 final class HttpStatusAutoConfiguration {
 
@@ -80,8 +76,6 @@ final class HttpStatusAutoConfiguration {
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     @ConditionalOnMissingBean(
             type = {
-                "org.springframework.boot.web.reactive.error.ErrorAttributes",
-                "org.springframework.boot.web.reactive.error.ErrorWebExceptionHandler",
                 "org.springframework.boot.webflux.error.ErrorAttributes",
                 "org.springframework.boot.webflux.error.ErrorWebExceptionHandler"
             })

@@ -49,9 +49,8 @@ final class LateConfiguration {
 
     /**
      * Lets a call see what happens inside its transaction. The advice for transactions has the same order, but is registered earlier.
-     * Applications may know the bean by its second name.
      */
-    @Bean({"polylockInnerAdvisor", "polylockReactiveCommitGuard"})
+    @Bean
     @Fallback
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor polylockInnerAdvisor(@Qualifier("polylockMethods") LockedMethods methods) {

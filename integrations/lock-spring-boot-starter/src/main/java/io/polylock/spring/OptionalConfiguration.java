@@ -64,7 +64,6 @@ final class OptionalConfiguration {
         }
     }
 
-    /** Has no effect before Spring Boot 4, where health indicators were in another package. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
     @ConditionalOnEnabledHealthIndicator("polylock")

@@ -123,13 +123,4 @@ class MigratedCodeTest {
         reading.unlock();
         assertThat(Application.isFree(manager, "stock:4")).isTrue();
     }
-
-    @Test
-    void aSpringThatIsTooOldEndsTheStart() {
-        SpringApplication application = new SpringApplication(
-                new DefaultResourceLoader(new FilteredClassLoader(TransactionExecutionListener.class)), Setup.class);
-        application.setWebApplicationType(WebApplicationType.NONE);
-
-        assertThatIllegalStateException().isThrownBy(application::run).withMessageContaining("needs Spring Boot 3.2");
-    }
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
+import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.mongodb.ConnectionString;
@@ -88,15 +93,15 @@ class MongoStoreTest {
     }
 
     private ApplicationContextRunner withClientOfBoot(String uri) {
-        return starter.withConfiguration(MongoOfBoot.CLIENT).withPropertyValues(MongoOfBoot.PREFIX + "uri=" + uri);
+        return starter.withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class)).withPropertyValues("spring.mongodb.uri=" + uri);
     }
 
     private ApplicationContextRunner withSpringData(String uri) {
-        return withClientOfBoot(uri).withConfiguration(MongoOfBoot.DATA);
+        return withClientOfBoot(uri).withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class));
     }
 
     private ApplicationContextRunner withOwnClient() {
-        return starter.withConfiguration(MongoOfBoot.CLIENT)
+        return starter.withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class))
                 .withBean("client", MongoClient.class, () -> MongoClients.create(url));
     }
 
@@ -115,35 +120,21 @@ class MongoStoreTest {
 
     @Test
     void withoutSpringDataUsesTheDatabaseThatSpringBootKnows() {
-        String property = MongoOfBoot.PREFIX + "database=" + database;
+        String property = "spring.mongodb.database=" + database;
         assertLocksIn("polylock", withClientOfBoot(url));
         assertLocksIn("polylock", withClientOfBoot(otherUrl).withPropertyValues(property));
         assertLocksIn("polylock", withOwnClient().withPropertyValues(property));
-        assertLocksIn("polylock", withServiceConnection(MongoOfBoot.DETAILS));
-    }
-
-    private <T> ApplicationContextRunner withServiceConnection(Class<T> details) {
-        return withClientOfBoot(otherUrl)
-                .withBean(
-                        details,
-                        () -> details.cast(Proxy.newProxyInstance(
-                                details.getClassLoader(),
-                                new Class<?>[] {details},
-                                (proxy, method, arguments) -> switch (method.getName()) {
-                                    case "getConnectionString" -> new ConnectionString(url);
-                                    case "hashCode" -> 1;
-                                    default -> null;
-                                })));
+        assertLocksIn("polylock", withClientOfBoot(otherUrl).withBean(MongoConnectionDetails.class, () -> () -> new ConnectionString(url)));
     }
 
     @Test
     void doesNotGuessTheDatabaseOfAClient() {
-        String remedy = "set " + MongoOfBoot.PREFIX + "database, or polylock.url";
-        ApplicationContextRunner withFactoryOfBoot = withOwnClient().withConfiguration(MongoOfBoot.DATA);
+        String remedy = "set spring.mongodb.database, or polylock.url";
+        ApplicationContextRunner withFactoryOfBoot = withOwnClient().withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class));
 
         assertRefused(withOwnClient(), remedy);
         assertRefused(withFactoryOfBoot, remedy);
-        assertLocksIn("polylock", withFactoryOfBoot.withPropertyValues(MongoOfBoot.PREFIX + "database=" + database));
+        assertLocksIn("polylock", withFactoryOfBoot.withPropertyValues("spring.mongodb.database=" + database));
     }
 
     @Test
@@ -178,7 +169,7 @@ class MongoStoreTest {
     void needsAPrimaryOneOfSeveralClients() {
         ApplicationContextRunner two = withOwnClient()
                 .withBean("second", MongoClient.class, () -> MongoClients.create(url))
-                .withPropertyValues(MongoOfBoot.PREFIX + "database=" + database);
+                .withPropertyValues("spring.mongodb.database=" + database);
 
         assertRefused(two, "lock-mongodb", "one of several beans must be @Primary");
         assertLocksIn(
@@ -192,7 +183,7 @@ class MongoStoreTest {
         ApplicationContextRunner two = withOwnClient()
                 .withBean("a", MongoDatabaseFactory.class, () -> factory("a"))
                 .withBean("b", MongoDatabaseFactory.class, () -> factory("b"))
-                .withPropertyValues(MongoOfBoot.PREFIX + "database=a");
+                .withPropertyValues("spring.mongodb.database=a");
 
         assertRefused(two, "one of several beans must be @Primary");
         assertLocksIn(
@@ -226,7 +217,7 @@ class MongoStoreTest {
 
     @Test
     void refusesTheClientOfSpringBootBesideAReactiveOneOfTheApplication() {
-        ApplicationContextRunner reactive = withSpringData(otherUrl).withConfiguration(MongoOfBoot.REACTIVE);
+        ApplicationContextRunner reactive = withSpringData(otherUrl).withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class));
         ApplicationContextRunner ownClient = reactive.withBean(
                 com.mongodb.reactivestreams.client.MongoClient.class,
                 () -> com.mongodb.reactivestreams.client.MongoClients.create(url));
@@ -243,9 +234,9 @@ class MongoStoreTest {
     void aSliceKeepsItsLocksInMemory() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(TestSliceAutoConfiguration.class))
-                .withConfiguration(MongoOfBoot.CLIENT)
-                .withConfiguration(MongoOfBoot.DATA)
-                .withPropertyValues(MongoOfBoot.PREFIX + "uri=" + url)
+                .withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class))
+                .withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class))
+                .withPropertyValues("spring.mongodb.uri=" + url)
                 .run(context -> assertThat(Application.isFree(context.getBean(LockManager.class), "orders"))
                         .isTrue());
 
@@ -303,7 +294,7 @@ class MongoStoreTest {
 
     private ApplicationContextRunner withClient(Supplier<MongoClient> client) {
         return starter.withBean(MongoClient.class, client)
-                .withPropertyValues(MongoOfBoot.PREFIX + "database=" + database);
+                .withPropertyValues("spring.mongodb.database=" + database);
     }
 
     @Test
@@ -360,7 +351,7 @@ class MongoStoreTest {
     void aReactiveApplicationLeavesNoEventLoopBehind() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-        assertLocksIn("polylock", withSpringData(url).withConfiguration(MongoOfBoot.REACTIVE));
+        assertLocksIn("polylock", withSpringData(url).withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class)));
 
         Eventually.until(
                 Duration.ofSeconds(30),

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoReactiveAutoConfiguration;
+import org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
+import org.springframework.boot.mongodb.autoconfigure.MongoReactiveAutoConfiguration;
+import org.springframework.boot.mongodb.autoconfigure.MongoAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -126,11 +131,11 @@ class MongoTransactionTest {
     private static ApplicationContextRunner application() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
-                .withConfiguration(MongoOfBoot.CLIENT)
-                .withConfiguration(MongoOfBoot.DATA)
+                .withConfiguration(AutoConfigurations.of(MongoAutoConfiguration.class))
+                .withConfiguration(AutoConfigurations.of(DataMongoAutoConfiguration.class))
                 .withBean(Orders.class)
                 .withPropertyValues(
-                        MongoOfBoot.PREFIX + "uri=" + server.url(),
+                        "spring.mongodb.uri=" + server.url(),
                         "polylock.answer-within=20s",
                         "polylock.wait-for=30s");
     }
@@ -286,7 +291,7 @@ class MongoTransactionTest {
     @Test
     void aReactiveApplicationLocksWithTheBlockingClientOfSpringBoot() {
         application()
-                .withConfiguration(MongoOfBoot.REACTIVE)
+                .withConfiguration(AutoConfigurations.of(MongoReactiveAutoConfiguration.class, DataMongoReactiveAutoConfiguration.class))
                 .withUserConfiguration(Reactive.class)
                 .run(context -> {
                     Mono<String> work = context.getBean(ReactiveMongoTemplate.class)

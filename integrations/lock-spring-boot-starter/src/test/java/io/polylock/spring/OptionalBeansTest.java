@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.beans.factory.BeanFactory;
+import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -106,12 +110,18 @@ class OptionalBeansTest {
     }
 
     @Test
-    void theHealthIndicatorNeedsSpringBoot4() {
-        boolean hasApi = ClassUtils.isPresent(
-                "org.springframework.boot.health.contributor.HealthIndicator",
-                getClass().getClassLoader());
+    void reportsTheHealthOfTheStore() {
+        runner
+                .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
+        // nothing listens on this port
+        runner.withPropertyValues("polylock.url=redis://127.0.0.1:1", "polylock.answer-within=200ms")
+                .run(context -> assertThat(status(context)).isEqualTo(Status.DOWN));
+        runner.withPropertyValues("management.health.polylock.enabled=false")
+                .run(context -> assertThat(context).doesNotHaveBean("polylockHealthIndicator"));
+    }
 
-        runner.run(context ->
-                assertThat(context.containsBean("polylockHealthIndicator")).isEqualTo(hasApi));
+    private static Status status(BeanFactory beans) {
+        HealthIndicator indicator = beans.getBean("polylockHealthIndicator", HealthIndicator.class);
+        return Objects.requireNonNull(indicator.health()).getStatus();
     }
 }

@@ -26,7 +26,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Clients with their usual options, which must start, lock and close without a warning. Also runs with the jars of an earlier version. */
+/** Clients with their usual options, which must start, lock and close without a warning. */
 @Tag("gate")
 @ExtendWith(OutputCaptureExtension.class)
 class OrdinaryClientsIT {

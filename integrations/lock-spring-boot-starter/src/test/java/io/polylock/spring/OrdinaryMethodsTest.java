@@ -40,7 +40,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Plain methods, which must work without a warning, also in the strict mode. Also runs with the jars of an earlier version. */
+/** Plain methods, which must work without a warning, also in the strict mode. */
 class OrdinaryMethodsTest {
 
     private static final AtomicLong IDS = new AtomicLong();

@@ -114,15 +114,13 @@ class RedisConnectionsIT {
 
     @Test
     @Tag("gate")
-    @SuppressWarnings("deprecation") // Redisson 3.52 has these settings only for the server
     void theClientOfTheLocksHasTheTlsTheLoginAndTheNamesOfRedisson() throws MalformedURLException {
         TestCertificates certificates = TestCertificates.create();
         try (RedisServer secured = RedisServer.start(
                 RedisServerOptions.DEFAULTS.withTls(certificates).withPassword("secret"))) {
             Config config = new Config();
-            config.useSingleServer()
-                    .setAddress(
-                            "rediss://127.0.0.1:" + URI.create(secured.url()).getPort())
+            config.useSingleServer().setAddress("rediss://127.0.0.1:" + URI.create(secured.url()).getPort());
+            config
                     .setPassword("secret")
                     .setSslTruststore(certificates.trustStore().toUri().toURL())
                     .setSslTruststorePassword(TestCertificates.PASSWORD)

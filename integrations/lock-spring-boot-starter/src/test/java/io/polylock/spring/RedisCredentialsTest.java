@@ -67,13 +67,9 @@ class RedisCredentialsTest {
     }
 
     @Test
-    @DisabledIfSystemProperty(
-            named = "spring-boot.version",
-            matches = "3\\.2.*",
-            disabledReason = "Spring Data has no such provider before 3.4")
     void usesTheProviderOfJedis(CapturedOutput output) {
         try (RedisServer redis = RedisServer.start()) {
-            @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 3.5
+            @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 4.0
             var jedis = JedisClientConfiguration.builder()
                     .customize(client -> client.credentialsProvider(() -> new DefaultRedisCredentials(USER, token)))
                     .build();

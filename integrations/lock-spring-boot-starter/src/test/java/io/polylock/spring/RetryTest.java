@@ -51,7 +51,7 @@ import org.springframework.retry.annotation.Retryable;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Spring Retry, Resilience4j and retries of the caller. {@link SpringBoot4Test} has those of Spring itself. */
+/** Spring Retry, Resilience4j and retries of the caller. {@link ResilientMethodsTest} has those of Spring itself. */
 @ExtendWith(OutputCaptureExtension.class)
 class RetryTest {
 

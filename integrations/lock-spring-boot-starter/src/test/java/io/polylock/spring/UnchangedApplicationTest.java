@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring;
 
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -90,10 +91,6 @@ class UnchangedApplicationTest {
     }
 
     @Test
-    @DisabledIfSystemProperty(
-            named = "spring-boot.version",
-            matches = "3\\.2.*",
-            disabledReason = "Spring has no fallback beans before 6.2")
     void aSingleBeanOfSpringsTypesCanStillBeInjected() {
         TransactionExecutionListener listener = new TransactionExecutionListener() {};
         Advisor advisor = new DefaultPointcutAdvisor();
@@ -123,12 +120,10 @@ class UnchangedApplicationTest {
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     void warnsIfHikariReplacesAConfiguredPool(CapturedOutput log) {
-        String boot4 = "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration";
-        String boot3 = "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration";
         ApplicationContextRunner runner = new ApplicationContextRunner()
                 .withConfiguration(STARTER)
                 .withConfiguration(AutoConfigurations.of(
-                        ClassUtils.resolveClassName(ClassUtils.isPresent(boot4, null) ? boot4 : boot3, null)))
+                        DataSourceAutoConfiguration.class))
                 .withPropertyValues(STORE);
         ApplicationContextRunner configured = runner.withPropertyValues("spring.datasource.tomcat.max-active=50");
 

@@ -39,7 +39,7 @@ import org.springframework.scheduling.concurrent.ConcurrentTaskScheduler;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
-/** Two instances of an application on one Redis. The build runs this on Spring Integration 6 and 7. */
+/** Two instances of an application on one Redis. */
 @Tag("gate")
 class PolylockLockRegistryIT {
 
@@ -53,12 +53,6 @@ class PolylockLockRegistryIT {
 
     @AutoClose
     private final LockManager second = TestManagers.open(REDIS.url());
-
-    @Test
-    void theBuildHasTheExpectedLine() {
-        assertThat(LockRegistry.class.getPackage().getImplementationVersion())
-                .startsWith(System.getProperty("spring-integration.line", "7"));
-    }
 
     @Test
     void anotherThreadRenewsALockUntilItIsUnlocked() throws InterruptedException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.checks;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The jar of this build with the Jedis that each Spring Boot version selects. Needs Maven, and network access the first time. */
+/** The jars of this build with each line of Spring Boot and its Jedis. Needs Maven, and network access the first time. */
 @Tag("versions")
 class SpringBootVersionsIT {
 
@@ -23,10 +24,30 @@ class SpringBootVersionsIT {
     @Test
     void acquiresALockWithTheJedisOfEachSpringBootVersion(@TempDir Path directory)
             throws IOException, InterruptedException {
-        File output = directory.resolve("output").toFile();
-        Process script = new ProcessBuilder(SCRIPT.toString())
+        assertThat(run(directory))
+                .containsSubsequence(
+                        "locked orders/42 with Spring Boot 4.0.10",
+                        "locked with jedis-7.0.0.jar",
+                        "locked orders/42 with Spring Boot 4.1.3",
+                        "locked with jedis-7.4.1.jar",
+                        "locked orders/42 with Spring Boot 4.2.1",
+                        "locked with jedis-8.0.2.jar",
+                        "exit code 0");
+    }
+
+    @Test
+    void anOlderSpringBootEndsTheStart(@TempDir Path directory) throws IOException, InterruptedException {
+        assertThat(run(directory, "3.5.16"))
+                .containsSubsequence("Polylock's starter needs Spring Boot 4.0 or later", "exit code 1")
+                .doesNotContain("locked orders/42", "\tat ");
+    }
+
+    /** Returns the output of the script, and then its exit code. */
+    private static String run(Path directory, String... versions) throws IOException, InterruptedException {
+        Path output = directory.resolve("output");
+        Process script = new ProcessBuilder(Stream.concat(Stream.of(SCRIPT.toString()), Stream.of(versions)).toList())
                 .redirectErrorStream(true)
-                .redirectOutput(Redirect.to(output))
+                .redirectOutput(output.toFile())
                 .start();
         try {
             assertThat(script.waitFor(10, TimeUnit.MINUTES)).as("ended").isTrue();
@@ -34,14 +55,6 @@ class SpringBootVersionsIT {
             script.descendants().forEach(ProcessHandle::destroyForcibly);
             script.destroyForcibly();
         }
-        assertThat(Files.readAllLines(output.toPath()))
-                .filteredOn(line -> !line.startsWith("SLF4J"))
-                .containsSubsequence(
-                        "locked with jedis-5.0.2.jar",
-                        "locked with jedis-6.0.0.jar",
-                        "locked with jedis-7.0.0.jar",
-                        "locked with jedis-7.4.1.jar",
-                        "locked with jedis-8.0.2.jar");
-        assertThat(script.exitValue()).isZero();
+        return Files.readString(output) + "exit code " + script.exitValue();
     }
 }

@@ -47,9 +47,6 @@ final class Applications {
     @AutoConfigureOrder(1)
     @AutoConfiguration(
             beforeName = STARTER,
-            afterName = {
-                "org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration",
-                "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration"
-            })
+            afterName = "org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration")
     static final class BeforeStarter {}
 }

@@ -65,7 +65,6 @@ public final class BeanListing implements Function<String, List<String>> {
             application.run(
                     "--spring.data.redis.host=127.0.0.1",
                     "--spring.data.redis.port=" + nobody.getLocalPort(),
-                    "--spring.data.mongodb.uri=mongodb://" + address + "/shop",
                     "--spring.mongodb.uri=mongodb://" + address + "/shop",
                     "--spring.kafka.bootstrap-servers=" + address,
                     "--" + CONFIGURATION + "=" + configuration,

@@ -41,14 +41,13 @@ class SameBeansIT {
 
     @TestFactory
     Stream<DynamicTest> theStarterOnlyAddsItsOwnBeans() throws Exception {
-        List<List<Stack>> lines = List.of(Stack.onBoot3(), Stack.onBoot4());
-        List<Stack> stacks = lines.stream().flatMap(List::stream).toList();
+        List<Stack> stacks = Stack.all();
         resolve(stacks);
-        run(lines.stream().map(this::listingCommand).toList());
+        run(listingCommand(stacks));
         return stacks.stream()
                 .flatMap(stack -> configurations(stack).stream()
                         .map(configuration -> DynamicTest.dynamicTest(
-                                stack.id() + " " + configuration.replaceAll(".*[.$]", ""),
+                                stack.name() + " " + configuration.replaceAll(".*[.$]", ""),
                                 () -> compare(stack, configuration))));
     }
 
@@ -61,7 +60,7 @@ class SameBeansIT {
         // The starter adds the proxy creator if there is none yet. Its position has no effect, because it has an order.
         assertThat(proxiesClasses(with)).as("proxies classes").isEqualTo(proxiesClasses(without));
         Stream.of(others, without).forEach(lines -> lines.removeIf(line -> line.startsWith(PROXY_CREATOR)));
-        assertThat(others).as(stack.id() + " " + configuration).containsExactlyElementsOf(without);
+        assertThat(others).as(stack.name() + " " + configuration).containsExactlyElementsOf(without);
 
         List<String> names = names(with);
         if (stack.slices().contains(configuration)) {
@@ -93,7 +92,7 @@ class SameBeansIT {
     }
 
     private Path directoryOf(Stack stack) {
-        return directory.resolve(stack.id());
+        return directory.resolve(stack.name());
     }
 
     /** One build with a module for each stack, because Maven takes seconds to start. */
@@ -103,7 +102,7 @@ class SameBeansIT {
             Path module = Files.createDirectory(directoryOf(stack));
             Files.writeString(module.resolve("pom.xml"), stack.pom());
             Files.write(module.resolve(ListingProcess.CONFIGURATIONS), configurations(stack));
-            modules.append("<module>").append(stack.id()).append("</module>");
+            modules.append("<module>").append(stack.name()).append("</module>");
         }
         Files.writeString(
                 directory.resolve("pom.xml"),
@@ -111,8 +110,8 @@ class SameBeansIT {
                         + "<version>1</version><packaging>pom</packaging><modules>" + modules + "</modules></project>");
         Files.writeString(
                 Files.createDirectory(directory.resolve(".mvn")).resolve("jvm.config"), "-XX:TieredStopAtLevel=1");
-        run(List.of(List.of(
-                "mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=" + ListingProcess.CLASS_PATH)));
+        run(List.of(
+                "mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=" + ListingProcess.CLASS_PATH));
     }
 
     private List<String> listingCommand(List<Stack> stacks) {
@@ -132,24 +131,18 @@ class SameBeansIT {
         return command;
     }
 
-    /** Runs commands at the same time. */
-    private void run(List<List<String>> commands) throws IOException, InterruptedException {
+    private void run(List<String> command) throws IOException, InterruptedException {
         Path output = Files.createTempFile(directory, "output", "");
-        List<Process> processes = new ArrayList<>();
+        Process process = new ProcessBuilder(command)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
         try {
-            for (List<String> command : commands) {
-                processes.add(new ProcessBuilder(command)
-                        .directory(directory.toFile())
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
-                        .start());
-            }
-            for (Process process : processes) {
-                assertThat(process.waitFor(10, TimeUnit.MINUTES)).as("ended").isTrue();
-                assertThat(process.exitValue()).as(Files.readString(output)).isZero();
-            }
+            assertThat(process.waitFor(10, TimeUnit.MINUTES)).as("ended").isTrue();
+            assertThat(process.exitValue()).as(Files.readString(output)).isZero();
         } finally {
-            processes.forEach(Process::destroyForcibly);
+            process.destroyForcibly();
         }
     }
 }

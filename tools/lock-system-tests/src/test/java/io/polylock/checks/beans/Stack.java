@@ -6,39 +6,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The libraries of an application on one line of Spring Boot.
+ * The libraries of an application on Spring Boot.
  *
  * @param artifacts Maven coordinates, or the end of the name of a starter of Spring Boot
  * @param slices annotations of test slices
  * @param ownBeans beans that Polylock must add because of these libraries
  */
-record Stack(String boot, String name, List<String> artifacts, List<String> slices, List<String> ownBeans) {
+record Stack(String name, List<String> artifacts, List<String> slices, List<String> ownBeans) {
 
     private static final String BOOT = "org.springframework.boot";
+    private static final String BOOT_VERSION = "4.2.1";
     private static final String JDBC_STORE = "polylockJdbcStore";
 
-    static List<Stack> onBoot3() {
-        String slices = BOOT + ".test.autoconfigure.";
-        return Stream.of(
-                        of("jdbc", "data-jdbc", JDBC_STORE).withSlices("jdbc.JdbcTest", "data.jdbc.DataJdbcTest"),
-                        of("jpa", "data-jpa", JDBC_STORE).withSlices("orm.jpa.DataJpaTest"),
-                        of("r2dbc", "data-r2dbc", "polylockInnerAdvisor").withSlices("data.r2dbc.DataR2dbcTest"),
-                        of("mongodb", "data-mongodb").withSlices("data.mongo.DataMongoTest"),
-                        of("kafka", "org.springframework.kafka:spring-kafka"),
-                        of("jooq", "jooq", JDBC_STORE).withSlices("jooq.JooqTest"),
-                        of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:3.0.5", JDBC_STORE),
-                        of("redis", "data-redis", "polylockRedisStore").withSlices("data.redis.DataRedisTest"),
-                        of("redisson", "org.redisson:redisson-spring-boot-starter:3.52.0", "polylockRedissonStore"),
-                        of("mvc", "web actuator", "polylockExceptionResolver", "polylockMetrics")
-                                .withSlices("web.servlet.WebMvcTest"),
-                        of("webflux", "webflux", "polylockWebExceptionHandler").withSlices("web.reactive.WebFluxTest"))
-                .map(stack -> stack.on("3.5.16", slices))
-                .toList();
-    }
-
-    static List<Stack> onBoot4() {
-        return Stream.of(
-                        of("jdbc", "data-jdbc-test", JDBC_STORE)
+    static List<Stack> all() {
+        return List.of(
+ of("jdbc", "data-jdbc-test", JDBC_STORE)
                                 .withSlices(
                                         "jdbc.test.autoconfigure.JdbcTest",
                                         "data.jdbc.test.autoconfigure.DataJdbcTest"),
@@ -47,36 +29,24 @@ record Stack(String boot, String name, List<String> artifacts, List<String> slic
                                 .withSlices("data.r2dbc.test.autoconfigure.DataR2dbcTest"),
                         of("mongodb", "data-mongodb-test").withSlices("data.mongodb.test.autoconfigure.DataMongoTest"),
                         of("kafka", "kafka"),
-                        // Later versions of jOOQ need Java 21.
-                        of("jooq", "jooq-test org.jooq:jooq:3.19.28", JDBC_STORE)
+                        of("jooq", "jooq-test", JDBC_STORE)
                                 .withSlices("jooq.test.autoconfigure.JooqTest"),
-                        of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:4.0.0", JDBC_STORE),
+                        of("mybatis", "org.mybatis.spring.boot:mybatis-spring-boot-starter:4.1.0", JDBC_STORE),
                         of("redis", "data-redis-test", "polylockRedisStore")
                                 .withSlices("data.redis.test.autoconfigure.DataRedisTest"),
-                        of("redisson", "org.redisson:redisson-spring-boot-starter:4.7.0", "polylockRedissonStore"),
+                        of("redisson", "org.redisson:redisson-spring-boot-starter:4.9.0", "polylockRedissonStore"),
                         of("mvc", "webmvc-test actuator", "polylockExceptionResolver", "polylockMetrics")
                                 .withSlices("webmvc.test.autoconfigure.WebMvcTest"),
                         of("webflux", "webflux-test", "polylockWebExceptionHandler")
-                                .withSlices("webflux.test.autoconfigure.WebFluxTest"))
-                .map(stack -> stack.on("4.2.1", BOOT + "."))
-                .toList();
+                                .withSlices("webflux.test.autoconfigure.WebFluxTest"));
     }
 
     private static Stack of(String name, String artifacts, String... ownBeans) {
-        return new Stack("", name, List.of(artifacts.split(" ")), List.of(), List.of(ownBeans));
+        return new Stack(name, List.of(artifacts.split(" ")), List.of(), List.of(ownBeans));
     }
 
     private Stack withSlices(String... annotations) {
-        return new Stack(boot, name, artifacts, List.of(annotations), ownBeans);
-    }
-
-    private Stack on(String version, String packageOfSlices) {
-        List<String> annotations = slices.stream().map(packageOfSlices::concat).toList();
-        return new Stack(version, name, artifacts, annotations, ownBeans);
-    }
-
-    String id() {
-        return name + "-" + boot;
+        return new Stack(name, artifacts, Stream.of(annotations).map(annotation -> BOOT + "." + annotation).toList(), ownBeans);
     }
 
     String pom() {
@@ -84,9 +54,9 @@ record Stack(String boot, String name, List<String> artifacts, List<String> slic
                 .map(artifact -> artifact.contains(":") ? artifact : BOOT + ":spring-boot-starter-" + artifact)
                 .map(artifact -> "<dependency>" + coordinates(artifact) + "</dependency>")
                 .collect(Collectors.joining());
-        return "<project><modelVersion>4.0.0</modelVersion>" + coordinates("example:" + id() + ":1")
+        return "<project><modelVersion>4.0.0</modelVersion>" + coordinates("example:" + name + ":1")
                 + "<dependencyManagement><dependencies><dependency>"
-                + coordinates(BOOT + ":spring-boot-dependencies:" + boot)
+                + coordinates(BOOT + ":spring-boot-dependencies:" + BOOT_VERSION)
                 + "<type>pom</type><scope>import</scope></dependency></dependencies></dependencyManagement>"
                 + "<dependencies>" + dependencies + "</dependencies></project>";
     }

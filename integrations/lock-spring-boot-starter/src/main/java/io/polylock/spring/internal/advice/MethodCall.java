@@ -73,7 +73,7 @@ record MethodCall(int opcode, String owner, String name, String descriptor, Set<
     private String marked() {
         List<Type> parameters = new ArrayList<>(List.of(Type.getArgumentTypes(descriptor)));
         if (opcode != Opcodes.INVOKESTATIC) {
-            parameters.add(0, Type.getObjectType(owner));
+            parameters.addFirst(Type.getObjectType(owner));
         }
         beanAt.forEach(position -> parameters.set(position, BEAN));
         return Type.getMethodDescriptor(Type.getReturnType(descriptor), parameters.toArray(Type[]::new));

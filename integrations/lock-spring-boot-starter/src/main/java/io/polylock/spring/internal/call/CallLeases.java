@@ -18,9 +18,9 @@ public record CallLeases(List<Lease> all) {
     public Lease only() {
         if (all.size() > 1) {
             throw new IllegalStateException("this @Locked method holds several locks: name one of them, as in get(\""
-                    + all.get(0).lockName() + "\")");
+                    + all.getFirst().lockName() + "\")");
         }
-        return all.get(0);
+        return all.getFirst();
     }
 
     public Lease named(String lockName) {

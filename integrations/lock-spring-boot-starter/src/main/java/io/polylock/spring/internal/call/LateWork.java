@@ -58,7 +58,7 @@ public final class LateWork {
         if (parts.isEmpty()) {
             return;
         }
-        if (parts.get(0) instanceof Unreadable unreadable) {
+        if (parts.getFirst() instanceof Unreadable unreadable) {
             // No refusal, because the call would then fail only when another thread happens to change the result.
             call.warnOfEarlyRelease(
                     "the search of its result for such work failed with " + unreadable.failure(),
@@ -66,7 +66,7 @@ public final class LateWork {
             return;
         }
         String cause = "its result contains work that runs later ("
-                + nameOf(parts.get(0).getClass()) + ")";
+                + nameOf(parts.getFirst().getClass()) + ")";
         String remedy =
                 "do the work before the result is built, or let that work call a @Locked method of another bean";
         if (parts.stream().allMatch(LateWork::isAsynchronous)) {

@@ -36,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Lets the caches of Spring Data Redis 4 report their background writes to {@link CacheWrites}, from the first {@link Locked} call
+ * Lets the caches of Spring Data Redis report their background writes to {@link CacheWrites}, from the first {@link Locked} call
  * on. This needs reflection, because the caches drop the futures of these writes. Making the writes immediate instead would block
  * event loops, and let their failures reach the application. The writes of Infinispan in its reactive mode cannot be watched.
  */
@@ -137,10 +137,7 @@ public final class SharedCaches implements BeanPostProcessor, SmartInitializingS
     }
 
     private synchronized void add(Object writer) {
-        // Version 3 lacks this method, and has no background writes.
-        if (ClassUtils.hasAtLeastOneMethodWithName(writer.getClass(), "evictIfPresent")
-                && writers.add(writer)
-                && needed) {
+        if (writers.add(writer) && needed) {
             watch(writer);
         }
     }

@@ -96,7 +96,7 @@ final class FencedDatabase {
         } catch (SQLException | RuntimeException e) {
             LOG.warn(
                     "The fence may have no record of a REQUIRES_NEW transaction, so a stale snapshot can pass once: acquire the lock '"
-                            + leases.get(0).lockName() + "' before a transaction begins",
+                            + leases.getFirst().lockName() + "' before a transaction begins",
                     e);
         }
     }

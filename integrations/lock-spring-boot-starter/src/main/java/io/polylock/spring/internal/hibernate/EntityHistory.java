@@ -79,11 +79,6 @@ final class EntityHistory
             listeners.appendListeners(EventType.PRE_UPDATE, history);
             listeners.appendListeners(EventType.FLUSH, history);
         }
-
-        @Override
-        public void disintegrate(SessionFactoryImplementor factory, SessionFactoryServiceRegistry services) {
-            // Hibernate 6 has no default.
-        }
     }
 
     private static <K, V> Map<K, V> weakMap() {

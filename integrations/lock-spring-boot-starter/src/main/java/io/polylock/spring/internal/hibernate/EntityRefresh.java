@@ -110,7 +110,7 @@ final class EntityRefresh {
         Optional<Map<EntityKey, Object>> copies = stored.copies(
                 persister, group.stream().map(LoadedEntity::instance).toList());
         if (copies.isEmpty()) {
-            doubt(group.get(0), "cannot be read from a table");
+            doubt(group.getFirst(), "cannot be read from a table");
             return;
         }
         for (LoadedEntity entity : group) {
@@ -185,9 +185,9 @@ final class EntityRefresh {
         List<Object> owners =
                 group.stream().map(collection -> collection.owner().instance()).toList();
         Optional<Map<EntityKey, Object>> copies =
-                stored.copiesWith(group.get(0).path(), persister.getOwnerEntityPersister(), owners);
+                stored.copiesWith(group.getFirst().path(), persister.getOwnerEntityPersister(), owners);
         if (copies.isEmpty()) {
-            doubt(group.get(0), "cannot be read from a table");
+            doubt(group.getFirst(), "cannot be read from a table");
             return;
         }
         for (LoadedCollection collection : group) {

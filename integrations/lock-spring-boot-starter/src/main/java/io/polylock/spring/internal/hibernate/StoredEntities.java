@@ -78,9 +78,7 @@ final class StoredEntities {
                 .tenantIdentifier(session.getTenantIdentifierValue())
                 .openStatelessSession()) {
             StoredEntities stored = new StoredEntities(session, (SharedSessionContractImplementor) reader, rollback);
-            if (stored.reader.getCacheMode() != CacheMode.IGNORE) { // fixed in Hibernate 6
-                stored.reader.setCacheMode(CacheMode.IGNORE);
-            }
+            stored.reader.setCacheMode(CacheMode.IGNORE);
             work.accept(stored);
         }
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Compares the entities that a session has loaded before the lock with their rows, and updates them. All use of Hibernate's SPI belongs
- * here, behind {@code HibernateSession}, and must work with Hibernate 6 and 7. Its classes load only if the application has Hibernate.
+ * here, behind {@code HibernateSession}. Its classes load only if the application has Hibernate.
  */
 @NullMarked
 package io.polylock.spring.internal.hibernate;

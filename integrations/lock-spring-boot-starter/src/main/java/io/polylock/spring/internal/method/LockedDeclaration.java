@@ -33,7 +33,7 @@ public record LockedDeclaration(Class<?> beanType, Method method, List<MergedAnn
         }
         List<Class<?>> types = new ArrayList<>(ClassUtils.getAllInterfacesForClassAsSet(beanType));
         if (!Proxy.isProxyClass(beanType)) {
-            types.add(0, ClassUtils.getUserClass(beanType));
+            types.addFirst(ClassUtils.getUserClass(beanType));
         }
         Map<Method, LockedDeclaration> found = new HashMap<>();
         for (Class<?> type : types) {
@@ -69,7 +69,7 @@ public record LockedDeclaration(Class<?> beanType, Method method, List<MergedAnn
 
     /** Returns the method on which the annotations are written. */
     Method annotatedMethod() {
-        return annotations.get(0).getSource() instanceof Method source ? source : method;
+        return annotations.getFirst().getSource() instanceof Method source ? source : method;
     }
 
     /** Returns the class of the bean without generated classes, whose names differ between processes. */

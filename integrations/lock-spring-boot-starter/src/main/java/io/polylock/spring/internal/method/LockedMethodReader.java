@@ -108,7 +108,7 @@ public final class LockedMethodReader {
                             + attribute + " " + different,
                     "give each of them the same " + attribute);
         }
-        return different.get(0);
+        return different.getFirst();
     }
 
     private static void checkOverlaps(List<DeclaredLock> locks, LockedDeclaration declaration) {

@@ -20,36 +20,40 @@ import org.springframework.util.ObjectUtils;
 record NullParts(ExpressionState state) {
 
     boolean existIn(SpelNode node) {
-        Stream<SpelNode> children = IntStream.range(0, node.getChildCount()).mapToObj(node::getChild);
-        if (node instanceof OpPlus) {
-            return children.anyMatch(part -> part.getValue(state) == null || existIn(part));
-        }
-        if (node instanceof Ternary) {
-            return existIn(node.getChild(Boolean.TRUE.equals(node.getChild(0).getValue(state)) ? 1 : 2));
-        }
-        if (node instanceof Elvis) {
-            return existIn(node.getChild(node.getChild(0).getValue(state) != null ? 0 : 1));
-        }
-        if (node instanceof Projection) {
-            Object source = state.getActiveContextObject().getValue();
-            return (source instanceof Collection || ObjectUtils.isArray(source))
-                    && LockKey.elementsOf(source).stream().anyMatch(element -> {
-                        NullParts inner = at(element);
-                        inner.state.enterScope();
-                        return inner.existIn(node.getChild(0));
-                    });
-        }
-        if (node instanceof CompoundExpression) {
-            NullParts current = this;
-            for (SpelNode step : children.toList()) {
-                if (current.existIn(step)) {
-                    return true;
-                }
-                current = at(step.getValue(current.state));
+        return switch (node) {
+            case OpPlus _ -> childrenOf(node).anyMatch(part -> part.getValue(state) == null || existIn(part));
+            case Ternary _ -> existIn(node.getChild(Boolean.TRUE.equals(node.getChild(0).getValue(state)) ? 1 : 2));
+            case Elvis _ -> existIn(node.getChild(node.getChild(0).getValue(state) != null ? 0 : 1));
+            case Projection projection -> existInAnyElement(projection);
+            case CompoundExpression steps -> existInAnyStep(steps);
+            case InlineList _ -> childrenOf(node).anyMatch(this::existIn);
+            default -> false;
+        };
+    }
+
+    private boolean existInAnyElement(Projection projection) {
+        Object source = state.getActiveContextObject().getValue();
+        return (source instanceof Collection || ObjectUtils.isArray(source))
+                && LockKey.elementsOf(source).stream().anyMatch(element -> {
+                    NullParts inner = at(element);
+                    inner.state.enterScope();
+                    return inner.existIn(projection.getChild(0));
+                });
+    }
+
+    private boolean existInAnyStep(CompoundExpression steps) {
+        NullParts current = this;
+        for (SpelNode step : childrenOf(steps).toList()) {
+            if (current.existIn(step)) {
+                return true;
             }
-            return false;
+            current = at(step.getValue(current.state));
         }
-        return node instanceof InlineList && children.anyMatch(this::existIn);
+        return false;
+    }
+
+    private static Stream<SpelNode> childrenOf(SpelNode node) {
+        return IntStream.range(0, node.getChildCount()).mapToObj(node::getChild);
     }
 
     /** Returns a search for which {@code #this} is the given object. */

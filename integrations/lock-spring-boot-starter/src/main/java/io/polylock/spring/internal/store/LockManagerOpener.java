@@ -98,7 +98,7 @@ public final class LockManagerOpener {
                     "Polylock found more than one store for its locks (" + found + ")",
                     "set polylock.url, or remove the modules that you do not need");
         }
-        return stores.get(0);
+        return stores.getFirst();
     }
 
     /** Connects in the background, so that neither the start nor the first lock waits for it, and logs a failure. */

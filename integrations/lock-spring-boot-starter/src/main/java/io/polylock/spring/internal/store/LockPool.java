@@ -14,8 +14,8 @@ import javax.sql.DataSource;
 import org.springframework.aop.framework.AopProxyUtils;
 
 /**
- * A small pool with the settings and the current credentials of the application's pool. It is a subclass, because HikariCP 6
- * has no other way to ask for the credentials of each connection.
+ * A small pool with the settings and the current credentials of the application's pool. It is a subclass, because it asks
+ * that pool for the URL and the credentials of each connection.
  */
 final class LockPool extends HikariDataSource {
 

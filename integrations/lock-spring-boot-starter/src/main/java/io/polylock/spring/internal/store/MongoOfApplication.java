@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.store;
 
+import org.springframework.boot.mongodb.autoconfigure.PropertiesMongoConnectionDetails;
+import org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails;
 import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
 import com.mongodb.client.MongoClient;
@@ -29,11 +31,6 @@ import org.springframework.util.StringUtils;
 /** Opens the backend on the database of the application, with a client that has the settings of the application's. */
 public final class MongoOfApplication {
 
-    private static final String DETAILS_OF_BOOT_3 =
-            "org.springframework.boot.autoconfigure.mongo.MongoConnectionDetails";
-    private static final String DETAILS_OF_BOOT_4 =
-            "org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails";
-    private static final String PREFIX = type(DETAILS_OF_BOOT_3).isPresent() ? "spring.data.mongodb" : "spring.mongodb";
     private static final int DEFAULT_POOL_SIZE = 100;
 
     private static final long DEFAULT_CONNECT_MILLIS = 10_000;
@@ -65,12 +62,12 @@ public final class MongoOfApplication {
     }
 
     public LockBackend onClient() {
-        String database = Optional.ofNullable(environment.getProperty(PREFIX + ".database"))
+        String database = Optional.ofNullable(environment.getProperty("spring.mongodb.database"))
                 .or(() -> connectionString().map(ConnectionString::getDatabase))
                 .filter(StringUtils::hasText)
                 .orElseThrow(() -> new InvalidSetupException(
                         "Polylock does not know which database of the MongoClient should keep its locks",
-                        "set " + PREFIX + ".database, or polylock.url"));
+                        "set spring.mongodb.database, or polylock.url"));
         return open(beans.getBean(MongoClient.class), database);
     }
 
@@ -115,16 +112,9 @@ public final class MongoOfApplication {
         }
     }
 
-    /** Leaves out the default of Spring Boot, whose database "test" the application has not chosen. */
     private Optional<ConnectionString> connectionString() {
-        return type(DETAILS_OF_BOOT_4)
-                .or(() -> type(DETAILS_OF_BOOT_3))
-                .flatMap(type -> Optional.<Object>ofNullable(
-                                beans.getBeanProvider(type).getIfUnique())
-                        .filter(details -> environment.containsProperty(PREFIX + ".uri")
-                                || !details.getClass().getSimpleName().equals("PropertiesMongoConnectionDetails"))
-                        .map(details -> (ConnectionString) ReflectionUtils.invokeMethod(
-                                ClassUtils.getMethod(type, "getConnectionString"), details)));
+        return type("org.springframework.boot.mongodb.autoconfigure.MongoConnectionDetails")
+                .flatMap(_ -> SpringBoot.connectionString(beans, environment));
     }
 
     private Stream<String> names(Class<?> type) {
@@ -142,6 +132,18 @@ public final class MongoOfApplication {
         return ClassUtils.isPresent(name, loader)
                 ? Optional.of(ClassUtils.resolveClassName(name, loader))
                 : Optional.empty();
+    }
+
+    /** A class of its own, because the application may lack Spring Boot's module for MongoDB. */
+    private static final class SpringBoot {
+
+        /** Leaves out the default of Spring Boot, whose database "test" the application has not chosen. */
+        static Optional<ConnectionString> connectionString(ConfigurableListableBeanFactory beans, Environment environment) {
+            return Optional.ofNullable(beans.getBeanProvider(MongoConnectionDetails.class).getIfUnique())
+                    .filter(details -> environment.containsProperty("spring.mongodb.uri")
+                            || !(details instanceof PropertiesMongoConnectionDetails))
+                    .map(MongoConnectionDetails::getConnectionString);
+        }
     }
 
     /** A class of its own, because the application may lack Spring Data. */

@@ -85,18 +85,14 @@ public final class RedisOfApplication {
     }
 
     /** Only a customizer can set a provider. Its result is read, because a second run could create a provider that is not started. */
-    @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 3.5
+    @SuppressWarnings({"deprecation", "removal"}) // the only name in Spring Boot 4.0
     private static RedisLockBackendFactory withProviderOf(JedisConnectionFactory factory) {
         RedisLockBackendFactory backends = new RedisLockBackendFactory();
-        // Spring Boot 3.3 has no customizers, and Jedis 5 has no manager of tokens.
-        if (ClassUtils.hasMethod(JedisClientConfiguration.class, "getCustomizer")
-                && factory.getClientConfiguration().getCustomizer().isPresent()
+        if (factory.getClientConfiguration().getCustomizer().isPresent()
                 && new DirectFieldAccessor(factory).getPropertyValue("clientConfig")
                         instanceof JedisClientConfig client) {
             return backends.withCredentials(
-                    ClassUtils.hasMethod(JedisClientConfig.class, "getAuthXManager")
-                            ? Objects.requireNonNullElse(client.getAuthXManager(), client.getCredentialsProvider())
-                            : client.getCredentialsProvider());
+                    Objects.requireNonNullElse(client.getAuthXManager(), client.getCredentialsProvider()));
         }
         return backends;
     }
@@ -117,7 +113,7 @@ public final class RedisOfApplication {
                         : factory.getStandaloneConfiguration();
                 String url = RedisUrlOfApplication.of(factory.isUseSsl() ? "rediss" : "redis", servers);
                 return new RedisOfApplication(
-                        factory.isUseSsl() && !verifiesHost(factory.getClientConfiguration())
+                        factory.isUseSsl() && factory.getClientConfiguration().getVerifyMode() != SslVerifyMode.FULL
                                 ? PolylockProperties.withOption(url, "verifyHost", "false")
                                 : url,
                         factory.isUseSsl() ? Optional.of(sockets(factory)) : Optional.empty(),
@@ -148,13 +144,6 @@ public final class RedisOfApplication {
                             login.hasPassword() ? login.getPassword() : new char[0]))
                     .blockOptional(PROVIDER_ANSWERS_WITHIN)
                     .orElseThrow();
-        }
-
-        @SuppressWarnings("deprecation") // the only method before Spring Boot 3.4
-        private static boolean verifiesHost(LettuceClientConfiguration client) {
-            return ClassUtils.hasMethod(LettuceClientConfiguration.class, "getVerifyMode")
-                    ? client.getVerifyMode() == SslVerifyMode.FULL
-                    : client.isVerifyPeer();
         }
 
         private static SSLSocketFactory sockets(LettuceConnectionFactory factory)

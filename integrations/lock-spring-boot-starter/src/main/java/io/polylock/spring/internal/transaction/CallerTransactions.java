@@ -36,8 +36,8 @@ final class CallerTransactions implements Transactions.Caller {
 
     private static boolean hasUnknownEnd() {
         List<OpenTransaction> writable = OpenTransaction.writable();
-        if (!writable.isEmpty() && writable.get(0).isReported()) {
-            return writable.get(0).isWithinUnknownTransaction();
+        if (!writable.isEmpty() && writable.getFirst().isReported()) {
+            return writable.getFirst().isWithinUnknownTransaction();
         }
         TransactionScope scope = SpringTransactions.scope();
         // Spring commits the writes of callbacks after the last one. Only a bean shows which connection that is.
@@ -90,9 +90,9 @@ final class CallerTransactions implements Transactions.Caller {
         if (writable.isEmpty()) {
             return false;
         }
-        writable.get(0).keep(locks);
+        writable.getFirst().keep(locks);
         writable.forEach(transaction -> transaction.use(locks));
-        if (!writable.get(0).isReported() && !suspendedByMethod && hasUnknownEnd()) {
+        if (!writable.getFirst().isReported() && !suspendedByMethod && hasUnknownEnd()) {
             call.warnOfEarlyRelease(CAUSE, REMEDY);
         }
         return true;

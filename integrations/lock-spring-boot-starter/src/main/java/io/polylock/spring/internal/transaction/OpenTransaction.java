@@ -82,7 +82,7 @@ public final class OpenTransaction {
             outer.forEach(transaction -> transaction.innerTransactions++);
             Set<Object> stillBound = SpringTransactions.synchronizedResources();
             outer.forEach(transaction -> stillBound.removeAll(transaction.resources));
-            outer.get(outer.size() - 1).resources.addAll(stillBound);
+            outer.getLast().resources.addAll(stillBound);
         }
         addToThread(Optional.of(execution));
     }

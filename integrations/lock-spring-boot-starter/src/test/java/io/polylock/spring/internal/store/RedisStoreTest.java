@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.polylock.spring.internal.store;
 
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -21,13 +22,10 @@ import org.springframework.util.ClassUtils;
 /** The settings of Spring Data Redis, on each version of Spring Boot. No test connects. */
 class RedisStoreTest {
 
-    private static final String BOOT_3 = "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration";
-    private static final String BOOT_4 = "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration";
-
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
                     PolylockAutoConfiguration.class,
-                    ClassUtils.resolveClassName(ClassUtils.isPresent(BOOT_4, null) ? BOOT_4 : BOOT_3, null)))
+                    DataRedisAutoConfiguration.class))
             .withPropertyValues("polylock.url=memory:RedisStoreTest");
 
     @ParameterizedTest
@@ -79,5 +77,13 @@ class RedisStoreTest {
                     context.getBean(LettuceConnectionFactory.class).getClientConfiguration();
             assertThat(client.getPoolConfig().getMaxTotal()).isEqualTo(limit);
         });
+    }
+
+    @Test
+    void refusesARedisConnectionThatNoUrlDescribes() {
+        runner.withPropertyValues("polylock.url=", "spring.data.redis.masterreplica.nodes=a:1")
+                .run(context -> assertThat(context.getStartupFailure())
+                        .rootCause()
+                        .hasMessageContainingAll("a fixed list of replicas", "set polylock.url"));
     }
 }

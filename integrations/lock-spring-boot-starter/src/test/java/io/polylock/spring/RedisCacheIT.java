@@ -44,9 +44,9 @@ import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** The Redis cache of Spring Boot 4 writes in the background. Redis holds these writes back, while the locks are in memory. */
+/** The Redis cache of Spring Boot writes in the background. Redis holds these writes back, while the locks are in memory. */
 @ExtendWith(OutputCaptureExtension.class)
-class SpringBoot4CacheIT {
+class RedisCacheIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 

@@ -20,36 +20,12 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 
-/** What the starter offers with Spring Boot 4 alone. */
-class SpringBoot4Test {
+/** The retries of Spring itself. {@link RetryTest} has those of other libraries. */
+class ResilientMethodsTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class, DataRedisAutoConfiguration.class))
+            .withConfiguration(AutoConfigurations.of(PolylockAutoConfiguration.class))
             .withPropertyValues(Application.PATIENT_REQUESTS);
-
-    @Test
-    void refusesARedisConnectionThatNoUrlDescribes() {
-        runner.withPropertyValues("spring.data.redis.masterreplica.nodes=a:1")
-                .run(context -> assertThat(context.getStartupFailure())
-                        .rootCause()
-                        .hasMessageContainingAll("a fixed list of replicas", "set polylock.url"));
-    }
-
-    @Test
-    void reportsTheHealthOfTheStore() {
-        runner.withPropertyValues("polylock.url=memory:SpringBoot4Test")
-                .run(context -> assertThat(status(context)).isEqualTo(Status.UP));
-        // nothing listens on this port
-        runner.withPropertyValues("polylock.url=redis://127.0.0.1:1", "polylock.answer-within=200ms")
-                .run(context -> assertThat(status(context)).isEqualTo(Status.DOWN));
-        runner.withPropertyValues("polylock.url=memory:SpringBoot4Test", "management.health.polylock.enabled=false")
-                .run(context -> assertThat(context).doesNotHaveBean("polylockHealthIndicator"));
-    }
-
-    private static Status status(BeanFactory beans) {
-        HealthIndicator indicator = beans.getBean("polylockHealthIndicator", HealthIndicator.class);
-        return Objects.requireNonNull(indicator.health()).getStatus();
-    }
 
     @Configuration(proxyBeanMethods = false)
     @EnableResilientMethods
