@@ -8,6 +8,7 @@ import io.polylock.spi.LockClock;
 import io.polylock.tck.internal.fixture.RuleAttempts;
 import io.polylock.tck.internal.fixture.TckEnvironment;
 import io.polylock.tck.internal.harness.Harness;
+import io.polylock.tck.internal.harness.JUnitVersion;
 import io.polylock.tck.internal.harness.RunSummary;
 import io.polylock.tck.internal.rules.failure.ConnectionFaultRules;
 import io.polylock.tck.internal.rules.failure.ErrorRules;
@@ -93,7 +94,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * configuration parameter {@code junit.jupiter.execution.parallel.enabled} of JUnit is {@code true}.
  */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
-@ExtendWith(RunSummary.class)
+@ExtendWith({JUnitVersion.class, RunSummary.class})
 public abstract class LockBackendTck {
 
     /** The key of the JUnit report entry that a rule publishes for each repetition. Its value is the reason. */

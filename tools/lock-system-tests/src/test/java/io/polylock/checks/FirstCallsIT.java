@@ -143,7 +143,6 @@ class FirstCallsIT {
 
     /** Counts the waits of the calling thread. A contended lock inside the JDK's executors causes a few. */
     @Test
-    @SuppressWarnings("deprecation") // Java 17 has no other id of a thread
     void asynchronousCallsDoNotBlockTheirCaller() throws IOException {
         List<String> hosts = open(Port.STAYS_SILENT);
         LongSupplier waits = () -> ManagementFactory.getThreadMXBean()

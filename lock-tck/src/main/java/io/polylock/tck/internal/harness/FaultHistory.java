@@ -21,15 +21,11 @@ public final class FaultHistory {
     private final Map<String, Set<String>> rulesByFault = new LinkedHashMap<>();
 
     /** Returns the history that a rule shares with all other rules of its test harness. */
-    public static synchronized FaultHistory of(ExtensionContext rule) {
+    public static FaultHistory of(ExtensionContext rule) {
         ExtensionContext harness =
                 rule.getParent().flatMap(ExtensionContext::getParent).orElseThrow();
         ExtensionContext.Store store = harness.getStore(ExtensionContext.Namespace.create(FaultHistory.class));
-        // JUnit 5 and 6 have no common method that does this in one step and is not deprecated
-        FaultHistory history =
-                Objects.requireNonNullElseGet(store.get(FaultHistory.class, FaultHistory.class), FaultHistory::new);
-        store.put(FaultHistory.class, history);
-        return history;
+        return store.computeIfAbsent(FaultHistory.class, _ -> new FaultHistory(), FaultHistory.class);
     }
 
     public synchronized void add(String fault, String rule) {
