@@ -5,16 +5,24 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLException;
 import org.redisson.client.NettyHook;
 import org.redisson.client.RedisConnection;
+import org.redisson.client.RedisRetryException;
+import org.redisson.client.protocol.CommandData;
 
 /**
- * Detects a server that expects TLS while the client does not use it, the other way round, or a client certificate. Such a server closes the
- * connection before its first answer, or does not answer the TLS handshake. Redisson alone would wait until the timeout for
- * the connection ends, and report no reason. Thread-safe.
+ * Ends an attempt to connect at once if the server cannot serve it, and reports the reason. Redisson alone would wait. Thread-safe.
+ *
+ * <ul>
+ *   <li>Only one side uses TLS, or the server expects a client certificate. The server then closes the connection before its first
+ *       answer, or does not answer the TLS handshake.
+ *   <li>The server refuses the login for now, such as a replica that loads its data.
+ * </ul>
  */
 final class HandshakeMonitor implements NettyHook {
 
@@ -37,6 +45,7 @@ final class HandshakeMonitor implements NettyHook {
                             "first-answer",
                             new FirstAnswerMonitor("it may require a valid client certificate"));
         }
+        channel.pipeline().addLast(new LoginMonitor());
     }
 
     /** Fails the connection attempt if the server closes the connection before its first answer. */
@@ -56,14 +65,39 @@ final class HandshakeMonitor implements NettyHook {
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
-            RedisConnection connection = RedisConnection.getFrom(context.channel());
-            CompletableFuture<RedisConnection> connected = connection.getConnectionPromise();
-            if (!connected.isDone()) { // done without an answer if the client sends neither AUTH nor PING
-                var _ = connection.closeAsync();
-                connected.completeExceptionally(
-                        new SSLException("it closed the connection without an answer; " + hint));
-            }
+            failAttempt(RedisConnection.getFrom(context.channel()), new SSLException("it closed the connection without an answer; " + hint));
             context.fireChannelInactive();
+        }
+    }
+
+    /**
+     * Fails the connection attempt if the server answers a command of the login with a temporary error, such as LOADING. Redisson 4.9
+     * would repeat the login until the error ends, and a new client of a cluster would not use its masters until then.
+     */
+    private static final class LoginMonitor extends ChannelOutboundHandlerAdapter {
+
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise written) {
+            RedisConnection connection = RedisConnection.getFrom(context.channel());
+            if (connection.getConnectionPromise().isDone()) {
+                context.pipeline().remove(this);
+            } else if (message instanceof CommandData<?, ?> command) {
+                var _ = command.getPromise().whenComplete((_, failure) -> {
+                    if (failure instanceof RedisRetryException) {
+                        failAttempt(connection, failure);
+                    }
+                });
+            }
+            var _ = context.write(message, written);
+        }
+    }
+
+    /** Does nothing if the attempt has ended. It ends without an answer if the client sends neither AUTH nor PING. */
+    private static void failAttempt(RedisConnection connection, Throwable reason) {
+        CompletableFuture<RedisConnection> connected = connection.getConnectionPromise();
+        if (!connected.isDone()) {
+            var _ = connection.closeAsync();
+            connected.completeExceptionally(reason);
         }
     }
 }
