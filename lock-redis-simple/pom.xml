@@ -24,6 +24,7 @@
       {"group": "io.polylock", "module": "lock-redis-support", "version": {"requires": "${project.version}"}},
       {"group": "redis.clients", "module": "jedis", "version": {"requires": "[7.0,)", "prefers": "${jedis.version}"}}
     </gradle.dependencies>
+    <resilience4j.version>2.4.0</resilience4j.version>
   </properties>
 
   <dependencies>
@@ -77,13 +78,13 @@
       <!-- Jedis's client of several databases needs both -->
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-circuitbreaker</artifactId>
-      <version>1.7.1</version>
+      <version>${resilience4j.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-retry</artifactId>
-      <version>1.7.1</version>
+      <version>${resilience4j.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

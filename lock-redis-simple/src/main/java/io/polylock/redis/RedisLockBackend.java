@@ -67,7 +67,7 @@ public final class RedisLockBackend implements LockBackend {
         ModuleVersions.requireEqual(RedisLockBackend.class);
         Objects.requireNonNull(client, "client");
         Objects.requireNonNull(options, "options");
-        return JedisVersion.require(() -> new RedisLockBackend(RedisBackendBuilder.forClient(client, options)));
+        return JedisVersion.requireForClient(() -> new RedisLockBackend(RedisBackendBuilder.forClient(client, options)));
     }
 
     /**

@@ -73,8 +73,7 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
 
     @Override
     public LockBackend open(BackendUrl url) {
-        return JedisVersion.require(
-                () -> new RedisLockBackend(RedisBackendBuilder.forUrl(url, Optional.empty(), logins)));
+        return backendFor(url, Optional.empty());
     }
 
     /**
@@ -85,7 +84,11 @@ public final class RedisLockBackendFactory implements LockBackendFactory {
      * @throws IllegalArgumentException if the URL is invalid, has no TLS, or names a store
      */
     public LockBackend open(BackendUrl url, SSLSocketFactory sockets) {
-        return JedisVersion.require(
-                () -> new RedisLockBackend(RedisBackendBuilder.forUrl(url, Optional.of(sockets), logins)));
+        return backendFor(url, Optional.of(sockets));
+    }
+
+    private LockBackend backendFor(BackendUrl url, Optional<SSLSocketFactory> sockets) {
+        JedisVersion.requireForUrl(RedisLockBackendFactory.class.getClassLoader());
+        return new RedisLockBackend(RedisBackendBuilder.forUrl(url, sockets, logins));
     }
 }

@@ -25,23 +25,22 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.RedisClient;
 
-/** Many threads on few locks: virtual threads if the JDK has them, otherwise fewer platform threads. */
+/** Many virtual threads on few locks. */
 class VirtualThreadsIT {
 
+    private static final int THREADS = 10_000;
     private static final int LOCKS = 100;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     @Test
     void manyThreadsAcquireFewLocksAndLeaveNone() throws Exception {
-        boolean virtual = Runtime.version().feature() >= 21;
-        int threadCount = virtual ? 10_000 : 1_000;
         AtomicInteger done = new AtomicInteger();
         AtomicInteger interrupted = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         AtomicIntegerArray inside = new AtomicIntegerArray(LOCKS);
         AtomicInteger overlaps = new AtomicInteger();
         List<Throwable> failures = new ArrayList<>();
-        CountDownLatch ended = new CountDownLatch(threadCount);
+        CountDownLatch ended = new CountDownLatch(THREADS);
         ScheduledExecutorService watch = Executors.newSingleThreadScheduledExecutor();
         long start = System.nanoTime();
         try (RedisServer server = RedisServer.start();
@@ -49,9 +48,9 @@ class VirtualThreadsIT {
                 RedisClient redis = JedisClients.pooled(server)) {
             Future<?> _ = watch.scheduleAtFixedRate(
                     () -> most.accumulateAndGet(polylockThreads(), Math::max), 0, 20, TimeUnit.MILLISECONDS);
-            ThreadFactory factory = virtual ? virtualThreads() : Thread::new;
+            ThreadFactory factory = Thread.ofVirtual().factory();
             List<Thread> threads = new ArrayList<>();
-            for (int i = 0; i < threadCount; i++) {
+            for (int i = 0; i < THREADS; i++) {
                 int lock = i % LOCKS;
                 threads.add(factory.newThread(() -> {
                     try (Lease lease = manager.lock("lock " + lock).acquire(PATIENCE)) {
@@ -73,7 +72,7 @@ class VirtualThreadsIT {
                 }));
             }
             Random random = new Random(42);
-            for (int i = 0; i < threadCount; i++) {
+            for (int i = 0; i < THREADS; i++) {
                 threads.get(i).start();
                 if (i % 10 == 9) {
                     threads.get(random.nextInt(i + 1)).interrupt();
@@ -83,9 +82,8 @@ class VirtualThreadsIT {
                     .as("all threads ended")
                     .isTrue();
             System.out.printf(
-                    "%d %s threads on %d locks: %d done, %d interrupted, at most %d platform threads of Polylock, %d ms%n",
-                    threadCount,
-                    virtual ? "virtual" : "platform",
+                    "%d virtual threads on %d locks: %d done, %d interrupted, at most %d platform threads of Polylock, %d ms%n",
+                    THREADS,
                     LOCKS,
                     done.get(),
                     interrupted.get(),
@@ -93,7 +91,7 @@ class VirtualThreadsIT {
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
             assertThat(failures).isEmpty();
             assertThat(overlaps).hasValue(0);
-            assertThat(done.get() + interrupted.get()).isEqualTo(threadCount);
+            assertThat(done.get() + interrupted.get()).isEqualTo(THREADS);
             assertThat(most.get()).isBetween(1, 20);
             awaitNoLocks(redis);
         } finally {
@@ -110,12 +108,5 @@ class VirtualThreadsIT {
         return (int) Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("polylock"))
                 .count();
-    }
-
-    /** Uses reflection, because Java 17 has no virtual threads. */
-    private static ThreadFactory virtualThreads() throws ReflectiveOperationException {
-        Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-        return (ThreadFactory)
-                Class.forName("java.lang.Thread$Builder").getMethod("factory").invoke(builder);
     }
 }

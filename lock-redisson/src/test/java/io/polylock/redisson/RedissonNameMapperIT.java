@@ -150,7 +150,6 @@ class RedissonNameMapperIT {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // Java 17 has no other id of a thread
     void theDefaultMapperLetsNotEvenTheFirstCallerWaitForAnotherThread() {
         LongSupplier waits = () -> ManagementFactory.getThreadMXBean()
                 .getThreadInfo(Thread.currentThread().threadId())

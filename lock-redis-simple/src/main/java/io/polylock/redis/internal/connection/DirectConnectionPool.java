@@ -157,7 +157,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         return false;
     }
 
-    /** Compares by identity, because JDK 17 keeps the class loader of the last record whose {@code equals} has been called. */
+    /** Compares by identity, because the first {@code equals} of a record generates classes, which fails while the heap is full. */
     @SuppressWarnings("ReferenceEquality")
     private boolean take(Idle wanted) {
         return idle.removeIf(each -> each == wanted);

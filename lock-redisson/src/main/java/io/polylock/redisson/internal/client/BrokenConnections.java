@@ -5,7 +5,6 @@ import io.netty.channel.Channel;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
@@ -13,11 +12,9 @@ import java.util.function.Predicate;
 import org.redisson.client.RedisConnection;
 import org.redisson.client.RedisTimeoutException;
 import org.redisson.client.codec.StringCodec;
-import org.redisson.client.handler.CommandsQueue;
 import org.redisson.client.protocol.CommandData;
 import org.redisson.client.protocol.CommandsData;
 import org.redisson.client.protocol.QueueCommand;
-import org.redisson.client.protocol.QueueCommandHolder;
 import org.redisson.client.protocol.RedisCommands;
 
 /**
@@ -51,12 +48,9 @@ public final class BrokenConnections {
         return close(free, this::isIdle);
     }
 
-    /**
-     * Closes the connections whose queue still contains a request that was cancelled before it was written. Redisson 3 leaves it there,
-     * and keeps back later answers.
-     */
-    public Future<?> closeBlocked() {
-        return close(all, BrokenConnections::hasUnwrittenRequest);
+    /** Closes nothing. The future shows when the network thread of each connection has finished the tasks that it has now. */
+    public Future<?> networkThreadsFree() {
+        return forEach(all, _ -> true, _ -> {});
     }
 
     private static Future<?> close(Collection<RedisConnection> connections, Predicate<RedisConnection> isBroken) {
@@ -102,12 +96,5 @@ public final class BrokenConnections {
             return hasParameters(batch.getCommands().get(0), parameters);
         }
         return command instanceof CommandData<?, ?> data && data.getParams() == parameters;
-    }
-
-    private static boolean hasUnwrittenRequest(RedisConnection connection) {
-        Queue<QueueCommandHolder> queue =
-                connection.getChannel().attr(CommandsQueue.COMMANDS_QUEUE).get();
-        return queue != null
-                && queue.stream().anyMatch(each -> each.getChannelPromise().isCancelled());
     }
 }

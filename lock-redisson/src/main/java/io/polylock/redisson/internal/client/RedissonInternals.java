@@ -97,17 +97,8 @@ public final class RedissonInternals {
         this.client = client;
         this.config = client.getConfig();
         this.keys = new MappedKeys(name -> ((RedissonObject) client.getLock(name.value())).getRawName());
-        if (hasDefaultMapper()) {
+        if (executor().getServiceManager().getNameMapper().getClass() == DefaultNameMapper.class) {
             keys.expectUnchangedNames();
-        }
-    }
-
-    /** False on Redisson 3, which has this method and this class in other places. */
-    private boolean hasDefaultMapper() {
-        try {
-            return executor().getServiceManager().getNameMapper().getClass() == DefaultNameMapper.class;
-        } catch (LinkageError redisson3) {
-            return false;
         }
     }
 

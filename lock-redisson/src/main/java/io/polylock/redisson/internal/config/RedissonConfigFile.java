@@ -24,7 +24,7 @@ final class RedissonConfigFile {
 
     /**
      * The setting of a codec that is on one line: no indented line follows it, apart from comments. It is removed, because
-     * locks need no codec, and codecs of Redisson 3 do not exist any more or need further libraries.
+     * locks need no codec, and a file may name one that Redisson has dropped or that needs further libraries.
      */
     private static final Pattern CODEC =
             Pattern.compile("(?m)^codec:.*$(?!(?:\\R[ \\t]*(?:#.*)?$)*+\\R[ \\t]+[^\\s#])");
@@ -35,8 +35,6 @@ final class RedissonConfigFile {
     private static final Pattern LINE = Pattern.compile("in '[^'\\n]*', line ([0-9]{1,6}), column [0-9]+:");
     private static final Pattern SETTING = Pattern.compile("^\\s*([a-zA-Z]+)\\s*:.*");
     private static final Pattern NON_BREAKING_SPACE = Pattern.compile("^(?:\\s*|.*:)[\\u00a0\\u2007\\u202f\\u3000].*");
-
-    private static final String EMPTY = "the file is empty";
 
     /** The settings that Redisson 4 has renamed, and their new names. */
     private static final Map<String, String> RENAMED = Map.of(
@@ -65,29 +63,21 @@ final class RedissonConfigFile {
         } catch (IOException e) {
             throw unreadable(file, "the file cannot be opened (" + e.getClass().getSimpleName() + ")");
         }
+        // Redisson 4.9 skips an unknown setting, such as a misspelled database, except in its parser that ignores case.
+        ConfigSupport parser = new ConfigSupport(/* useCaseInsensitive= */ true);
         Optional<Config> read;
         try {
-            read = Optional.ofNullable(
-                    strictParser().fromYAML(CODEC.matcher(text).replaceAll("#"), Config.class));
-        } catch (Exception | LinkageError e) { // Redisson 3 declares a checked exception
+            read = Optional.ofNullable(parser.fromYAML(CODEC.matcher(text).replaceAll("#"), Config.class));
+        } catch (RuntimeException | LinkageError e) { // a class that the file names may need a missing library
             throw unreadable(file, reason(text.lines().toList(), String.valueOf(e.getMessage()), e));
         }
-        Config config = read.orElseThrow(() -> unreadable(file, EMPTY));
+        Config config = read.orElseThrow(() -> unreadable(file, "the file is empty"));
         if (!ServerAddresses.areReadable(config)) {
             throw unreadable(
                     file,
                     "an address is not redis://host:port; '/', '?', '#' and '%' in its password must be percent-encoded");
         }
         return config;
-    }
-
-    /** Redisson 4.9 skips an unknown setting, such as a misspelled database, except in its parser that ignores case. */
-    private static ConfigSupport strictParser() {
-        try {
-            return new ConfigSupport(/* useCaseInsensitive= */ true);
-        } catch (NoSuchMethodError redisson3) {
-            return new ConfigSupport();
-        }
     }
 
     private static IllegalArgumentException unreadable(File file, String why) {
@@ -115,9 +105,6 @@ final class RedissonConfigFile {
     }
 
     private static String reason(List<String> lines, String message, Throwable failure) {
-        if (message.startsWith("No content to map")) { // Redisson 4 returns null
-            return EMPTY;
-        }
         List<Integer> quotedLines = LINE.matcher(message)
                 .results()
                 .map(mark -> Integer.valueOf(mark.group(1)))

@@ -93,7 +93,6 @@ public record RedissonUrl(Config config, String withoutPasswords) {
         return new BackendUrl.Host(host.name(), OptionalInt.of(host.port().orElse(DEFAULT_PORT)));
     }
 
-    @SuppressWarnings("deprecation") // Redisson 3.52 has these settings here only, and 4.7 in Config too
     private static Config fromOptions(BackendUrl url, BackendUrl.Host host, int database) {
         UrlOptions options = new UrlOptions(url);
         Set<String> known = new HashSet<>(OPTIONS);
@@ -118,15 +117,15 @@ public record RedissonUrl(Config config, String withoutPasswords) {
                 .setRetryDelay(
                         new ConstantDelay(TIMER_TICK)) // Redisson derives the resolution of its timer from it: one half
                 .setConnectTimeout(options.connectMillis().orElse(DEFAULT_CONNECT_MILLIS));
-        url.user().ifPresent(server::setUsername);
-        password.ifPresent(server::setPassword);
+        url.user().ifPresent(config::setUsername);
+        password.ifPresent(config::setPassword);
         options.clientName().ifPresent(server::setClientName);
-        store(options, "trustStore").ifPresent(server::setSslTruststore);
-        options.text("trustStorePassword").ifPresent(server::setSslTruststorePassword);
-        store(options, "keyStore").ifPresent(server::setSslKeystore);
-        options.text("keyStorePassword").ifPresent(server::setSslKeystorePassword);
+        store(options, "trustStore").ifPresent(config::setSslTruststore);
+        options.text("trustStorePassword").ifPresent(config::setSslTruststorePassword);
+        store(options, "keyStore").ifPresent(config::setSslKeystore);
+        options.text("keyStorePassword").ifPresent(config::setSslKeystorePassword);
         if (!options.verifiesHost()) {
-            server.setSslVerificationMode(SslVerificationMode.CA_ONLY);
+            config.setSslVerificationMode(SslVerificationMode.CA_ONLY);
         }
         return config;
     }

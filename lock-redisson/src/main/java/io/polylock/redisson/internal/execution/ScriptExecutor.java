@@ -186,7 +186,7 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Waits until the network threads are free. Returns false if too little time is left then. */
     private boolean canWriteAgain(ScriptRequest request) {
         Deadline latest = request.deadline().plus(LEAST_TIME.negated());
-        return tryClose(request, BrokenConnections::closeBlocked, latest)
+        return tryClose(request, BrokenConnections::networkThreadsFree, latest)
                 && !latest.hasPassed()
                 && !internals.isShutDown();
     }
