@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -92,13 +91,13 @@ public final class ReplicaAcknowledgement {
         boolean waits =
                 master.filter(mastersWithReplicas::contains).isPresent() && needsReplica(first) && permitsWait(first);
         List<Sent> sent = waits ? sendWithWait(requests, deadline) : sendWithoutWait.get();
-        BiFunction<Sent, Object, ScriptProgress> next = (answered, reply) -> {
+        ScriptAttempt.ReplyHandler handler = (answered, reply) -> {
             if (waits && answered.replicas().isEmpty()) {
                 master.ifPresent(mastersWithReplicas::remove); // it may have restarted or been a replica meanwhile
             }
             return acknowledge(answered, reply, master);
         };
-        return sent.stream().map(each -> executor.onReply(each, next)).toList();
+        return sent.stream().map(each -> ScriptAttempt.first(executor, internals, each).expectReply(handler)).toList();
     }
 
     private List<Sent> sendWithWait(List<ScriptRequest> requests, Deadline deadline) {

@@ -16,14 +16,12 @@ import io.polylock.redissupport.internal.RequestFailures;
 import io.polylock.spi.Deadline;
 import io.polylock.spi.support.BackendThreads;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -34,19 +32,11 @@ import java.util.function.Supplier;
  * <ol>
  *   <li>Connects, if the client is not connected yet.
  *   <li>Sends the digest of the script.
- *   <li>Sends the text of the script, if the server does not know the digest.
- *   <li>Sends the digest again, if the network thread of the connection was too busy to write the request. Redisson may give up
- *       long before the deadline then.
+ *   <li>Waits for the reply. {@link ScriptAttempt} sends the script again if the server has certainly not run it.
  *   <li>Converts a failure to a {@link LockBackendException}. A request that the {@link SendGuard} withdraws is not applied.
  * </ol>
  */
 public final class ScriptExecutor implements AutoCloseable {
-
-    /** Few, because a request that cannot be written although the network threads are free has a connection that is down. */
-    private static final int MOST_REPEATS = 3;
-
-    /** The time that a repeated request needs, so that Redisson can still report that it was not written either. */
-    private static final Duration LEAST_TIME = RedissonInternals.TIMER_DELAY.multipliedBy(2);
 
     /** Limits the new connections to an address that keeps leading to a replica. */
     private static final Duration RECONNECT_INTERVAL = Duration.ofSeconds(1);
@@ -77,7 +67,8 @@ public final class ScriptExecutor implements AutoCloseable {
     /** Returns the reply of a script, or {@link ReplyValues#NOTHING} for a null. */
     public Object run(ScriptCall call, Deadline deadline) {
         connect(deadline);
-        return onReply(internals.sendDigest(new ScriptRequest(call, deadline))).finish();
+        Sent sent = internals.sendDigest(new ScriptRequest(call, deadline));
+        return ScriptAttempt.first(this, internals, sent).expectReply((_, reply) -> new ScriptProgress.Done(reply)).finish();
     }
 
     /**
@@ -147,50 +138,6 @@ public final class ScriptExecutor implements AutoCloseable {
         connector.close();
     }
 
-    private ScriptProgress.Waiting onReply(Sent sent) {
-        return onReply(sent, (last, reply) -> new ScriptProgress.Done(reply));
-    }
-
-    /**
-     * Continues a request with its reply.
-     *
-     * @param next gets the attempt that was answered, which may be a repetition, and the reply
-     */
-    ScriptProgress.Waiting onReply(Sent sent, BiFunction<Sent, Object, ScriptProgress> next) {
-        return onReply(sent, 0, next);
-    }
-
-    private ScriptProgress.Waiting onReply(Sent sent, int repeats, BiFunction<Sent, Object, ScriptProgress> next) {
-        return new ScriptProgress.Waiting(sent.reply(), () -> {
-            Object reply;
-            try {
-                reply = reply(sent);
-            } catch (LockBackendException e) {
-                Optional<Sent> again = repeats < MOST_REPEATS ? repeat(e, sent.request()) : Optional.empty();
-                return onReply(again.orElseThrow(() -> e), repeats + 1, next);
-            }
-            return next.apply(sent, reply);
-        });
-    }
-
-    /** Sends a script again if the server has certainly not run it. Returns empty if the failure is final. */
-    private Optional<Sent> repeat(LockBackendException failure, ScriptRequest request) {
-        if (RedissonErrors.isUnknownScript(failure)) {
-            return Optional.of(internals.sendText(request));
-        }
-        return RedissonErrors.isUnwritten(failure.getCause()) && canWriteAgain(request)
-                ? Optional.of(internals.sendDigest(request))
-                : Optional.empty();
-    }
-
-    /** Waits until the network threads are free. Returns false if too little time is left then. */
-    private boolean canWriteAgain(ScriptRequest request) {
-        Deadline latest = request.deadline().plus(LEAST_TIME.negated());
-        return tryClose(request, BrokenConnections::networkThreadsFree, latest)
-                && !latest.hasPassed()
-                && !internals.isShutDown();
-    }
-
     /** Waits for the reply to one attempt. */
     Object reply(Sent sent) {
         Deadline deadline = sent.request().deadline();
@@ -202,7 +149,7 @@ public final class ScriptExecutor implements AutoCloseable {
                 sent.onMissingAnswer().run();
             } else if (RedissonErrors.isFromReplica(e) && hasReconnected.trySetFor(RECONNECT_INTERVAL)) {
                 // waits, because the next request would take a connection before it is closed
-                tryClose(sent.request(), BrokenConnections::closeIdle, deadline);
+                tryOnConnections(sent.request(), BrokenConnections::closeIdle, deadline);
             }
             if (!withdrawn || e.outcome() != Outcome.UNKNOWN) {
                 throw e;
@@ -213,10 +160,15 @@ public final class ScriptExecutor implements AutoCloseable {
         }
     }
 
-    /** Closes connections to the master of a request that has failed. Returns false if that has not ended by the deadline. */
-    private boolean tryClose(ScriptRequest request, Function<BrokenConnections, Future<?>> close, Deadline deadline) {
+    /** Waits until the network threads for the master of a request are free. Returns false if they are still busy at the deadline. */
+    boolean awaitNetworkThreads(ScriptRequest request, Deadline deadline) {
+        return tryOnConnections(request, BrokenConnections::networkThreadsFree, deadline);
+    }
+
+    /** Runs a task on the connections to the master of a request. Returns false if it has not ended by the deadline. */
+    private boolean tryOnConnections(ScriptRequest request, Function<BrokenConnections, Future<?>> task, Deadline deadline) {
         try {
-            var _ = await(close.apply(internals.connections(request.call().lockKey())), deadline);
+            var _ = await(task.apply(internals.connections(request.call().lockKey())), deadline);
             return true;
         } catch (LockBackendException | RejectedExecutionException e) {
             return false;
