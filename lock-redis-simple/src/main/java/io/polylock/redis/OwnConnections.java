@@ -40,7 +40,7 @@ final class OwnConnections {
     }
 
     RedisBackendBuilder builder() {
-        Host first = url.hosts().get(0);
+        Host first = url.hosts().getFirst();
         return switch (url.deployment()) {
             case SINGLE_SERVER -> forMaster(pool(first), subscriberPool(first));
             case SENTINEL -> forSentinels(locator());

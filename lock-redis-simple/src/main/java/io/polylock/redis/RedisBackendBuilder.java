@@ -183,7 +183,7 @@ record RedisBackendBuilder(
     private static Optional<Pool<Connection>> poolOf(UnifiedJedis client) {
         try {
             return client instanceof RedisClient pooled ? Optional.of(pooled.getPool()) : Optional.empty();
-        } catch (ClassCastException e) {
+        } catch (ClassCastException _) {
             return Optional
                     .empty(); // the application built the client on its own connection provider, which has no pool
         }

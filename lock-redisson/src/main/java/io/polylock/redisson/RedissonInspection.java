@@ -88,7 +88,7 @@ final class RedissonInspection implements Inspection {
                     "key \"" + internals.key(name) + "\" of " + executor.serverName() + " holds a " + found.get(0)
                             + " that is no RLock; nothing was deleted");
         }
-        holder.ifPresent(revoked -> signals.publishSeparately(name));
+        holder.ifPresent(_ -> signals.publishSeparately(name));
         return holder;
     }
 

@@ -47,7 +47,7 @@ record QuorumAdministration(Quorum quorum) {
         long localMicros = fastest.sentMicros() + fastest.roundTripMicros() / 2;
         Optional<Duration> offset = Optional.of(Duration.of(memory.clockMicros() - localMicros, ChronoUnit.MICROS));
         Optional<Duration> left = quorum.rules().quarantineLeft(memory.age());
-        Optional<String> why = left.map(time -> "it is new or has lost its data, so it may have forgotten locks");
+        Optional<String> why = left.map(_ -> "it is new or has lost its data, so it may have forgotten locks");
         return new NodeStatus(node.name(), left.isPresent() ? State.QUARANTINED : State.UP, left, offset, why);
     }
 

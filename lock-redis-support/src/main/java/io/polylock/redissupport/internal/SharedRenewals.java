@@ -168,7 +168,7 @@ public final class SharedRenewals implements BatchRenewal {
                     ? new ArrayList<>()
                     : lastByTtl.compute(
                             request.ttlMillis(),
-                            (ttl, last) -> last == null || last.size() >= most ? new ArrayList<>() : last);
+                            (_, last) -> last == null || last.size() >= most ? new ArrayList<>() : last);
             if (script.isEmpty()) {
                 all.add(script);
             }

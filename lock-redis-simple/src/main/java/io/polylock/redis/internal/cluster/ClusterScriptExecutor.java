@@ -61,7 +61,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
                 new RequestQueue.Pool(
                         threads, 1, topology::serverName, () -> RequestFailures.noTimeLeft(topology.serverName())),
                 1,
-                slot -> 1,
+                _ -> 1,
                 batch -> batch.forEach(request -> lookUp(topology, request)));
     }
 
@@ -151,7 +151,7 @@ public final class ClusterScriptExecutor implements AsyncScriptExecutor {
         private Duration pause = FIRST_PAUSE;
 
         Redirector(Script.Call call, QueueKind queue, Deadline deadline) {
-            this.slot = Slots.of(call.keys().get(0));
+            this.slot = Slots.of(call.keys().getFirst());
             this.queue = queue;
             this.deadline = deadline;
             this.call = call;

@@ -76,7 +76,7 @@ final class Membership {
     /** Never blocks, because the next query to a replica must not wait for a silent master. */
     void failed(Host node) {
         nextChecks.keySet().retainAll(topology.knownSlots().nodes());
-        Deadline check = nextChecks.computeIfAbsent(node, first -> threads.deadlineIn(GRACE));
+        Deadline check = nextChecks.computeIfAbsent(node, _ -> threads.deadlineIn(GRACE));
         if (threads.remaining(check).isZero()) {
             Deadline next = threads.deadlineIn(GRACE);
             nextChecks.put(node, next);
@@ -119,7 +119,7 @@ final class Membership {
             return hasMoved || !accordingTo(topology.node(master), deadline).test(id.get())
                     ? Answer.FORGOTTEN
                     : Answer.MEMBER;
-        } catch (LockBackendException e) {
+        } catch (LockBackendException _) {
             return Answer.NONE;
         }
     }
@@ -141,6 +141,6 @@ final class Membership {
                                 + " add the ACL rule +cluster|nodes");
             }
         }
-        return id -> true;
+        return _ -> true;
     }
 }

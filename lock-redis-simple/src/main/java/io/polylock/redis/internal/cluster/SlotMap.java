@@ -65,7 +65,7 @@ final class SlotMap {
             if (nodes.isEmpty()) {
                 return Optional.empty();
             }
-            Arrays.fill(masters, first.intValue(), last.intValue() + 1, nodes.get(0));
+            Arrays.fill(masters, first.intValue(), last.intValue() + 1, nodes.getFirst());
             replicas.addAll(nodes.subList(1, nodes.size()));
         }
         return Optional.of(new SlotMap(masters, replicas, ids));

@@ -130,7 +130,7 @@ public final class DirectConnectionPool implements ConnectionPool {
 
     @Override
     public void discardIdle(RedisConnection failed) {
-        closeIdle(any -> true);
+        closeIdle(_ -> true);
     }
 
     @Override
@@ -166,7 +166,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     private void keep(Idle unused) {
         idle.addFirst(unused);
         if (closed) {
-            closeIdle(any -> true);
+            closeIdle(_ -> true);
         }
     }
 
@@ -186,7 +186,7 @@ public final class DirectConnectionPool implements ConnectionPool {
     @Override
     public void close() {
         closed = true;
-        closeIdle(any -> true);
+        closeIdle(_ -> true);
     }
 
     private Optional<RedisConnection> lastUsed() {
@@ -229,7 +229,7 @@ public final class DirectConnectionPool implements ConnectionPool {
         try {
             connection.sendCommand(Protocol.Command.PING);
             var _ = connection.getOne();
-        } catch (JedisDataException ignored) {
+        } catch (JedisDataException _) {
             // the user may not run PING, but the server accepted the connection
         } catch (JedisConnectionException e) {
             if (RedisErrors.isTimeout(e) || TlsErrors.reason(e).isPresent()) {

@@ -61,7 +61,7 @@ public final class JedisConnectionPool implements ConnectionPool {
         }
         if (result == IdleCheck.Result.BROKEN) {
             // the other idle connections are probably broken too, and there is no time to test each
-            Object _ = mapErrors(deadline, () -> awaitWorker(deadline, this::clear, late -> {}));
+            Object _ = mapErrors(deadline, () -> awaitWorker(deadline, this::clear, _ -> {}));
         }
         return borrowUnchecked(deadline);
     }

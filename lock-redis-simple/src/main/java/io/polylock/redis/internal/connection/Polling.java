@@ -61,7 +61,7 @@ public final class Polling implements AutoCloseable {
     private boolean isClosedWithin(Duration time) {
         try {
             pause.await(time);
-        } catch (InterruptedException ignored) {
+        } catch (InterruptedException _) {
             // the thread must not end while requests rely on its results
         }
         return closed;

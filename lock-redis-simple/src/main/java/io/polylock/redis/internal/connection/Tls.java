@@ -114,7 +114,7 @@ public final class Tls {
             InputStream in = socket.getInputStream();
             int type = in.read();
             return (type == ALERT || type == HANDSHAKE) && in.read() == MAJOR_VERSION;
-        } catch (IOException e) {
+        } catch (IOException _) {
             return false;
         }
     }
@@ -146,7 +146,7 @@ public final class Tls {
             TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             managers.init(loaded);
             return managers.getTrustManagers();
-        } catch (GeneralSecurityException e) {
+        } catch (GeneralSecurityException _) {
             throw unreadable("trust store", store);
         }
     }
@@ -161,7 +161,7 @@ public final class Tls {
                     return managers.getKeyManagers();
                 }
             }
-        } catch (GeneralSecurityException e) {
+        } catch (GeneralSecurityException _) {
             throw unreadable("key store", store);
         }
         throw new IOException("the key store " + store + " has no key");
@@ -174,7 +174,7 @@ public final class Tls {
         }
         try {
             return KeyStore.getInstance(file, store.passwordChars());
-        } catch (GeneralSecurityException | IOException e) {
+        } catch (GeneralSecurityException | IOException _) {
             throw unreadable(what, store);
         }
     }

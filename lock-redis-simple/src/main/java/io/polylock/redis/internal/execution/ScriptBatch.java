@@ -107,7 +107,7 @@ final class ScriptBatch {
                 answered(
                         request,
                         request.content().route() == Route.IMPORTER ? receiveAfterAsking() : connection.receive());
-            } catch (JedisNoScriptException e) {
+            } catch (JedisNoScriptException _) {
                 notCached.add(request);
             } catch (JedisDataException e) {
                 LockBackendException failure = RedisErrors.refused(executor.serverName(), e);

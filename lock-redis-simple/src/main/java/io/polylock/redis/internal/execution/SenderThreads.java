@@ -81,7 +81,7 @@ final class SenderThreads implements Executor, AutoCloseable {
     private boolean tryStartFirst() {
         try {
             return threads.tryExecute(JOB, FullHeap.repeating(this::serveAsFirst));
-        } catch (OutOfMemoryError e) {
+        } catch (OutOfMemoryError _) {
             return false;
         }
     }

@@ -47,7 +47,7 @@ public final class ServerCheck {
         try {
             check(connection, pool.serverName(), deadline.within(TIME_LIMIT));
             answered = true;
-        } catch (JedisException ignored) {
+        } catch (JedisException _) {
             // the script that follows reports the error
         } finally {
             if (answered) {

@@ -43,7 +43,7 @@ final class PersistenceWarning {
                                 .map(policy -> "appendfsync " + policy)
                         : setting("save", deadline)
                                 .filter(times -> !times.isEmpty())
-                                .map(times -> "snapshots"));
+                                .map(_ -> "snapshots"));
     }
 
     private void warn(String setting) {

@@ -105,7 +105,7 @@ public final class RedisOperations {
                 calls.holdBackReaders(request),
                 QueueKind.ACQUIRE,
                 request.answerWithin(),
-                (reply, serverName) -> reply);
+                (reply, _) -> reply);
     }
 
     public RedisOperation<Acquisition> handOver(OwnerToken giver, LockRequest heir) {
@@ -155,7 +155,7 @@ public final class RedisOperations {
                 calls.exchangeSettings(settings, ttl),
                 QueueKind.HOLDER,
                 answerWithin,
-                (reply, serverName) ->
+                (reply, _) ->
                         ReplyValues.isText(reply) ? Optional.of(ReplyValues.text(reply)) : Optional.empty());
     }
 

@@ -87,7 +87,7 @@ public final class Script {
 
     public static Script of(String... parts) {
         LuaScript script = LuaScript.of(parts);
-        return new Script(script.text().getBytes(UTF_8), script.digest().getBytes(UTF_8), reply -> false);
+        return new Script(script.text().getBytes(UTF_8), script.digest().getBytes(UTF_8), _ -> false);
     }
 
     /** The same script, with the replies that grant or renew a lease. Replicas may have to acknowledge these. */

@@ -100,8 +100,8 @@ public final class ScriptCalls {
             allKeys.addAll(lockAndCompanion(lease.name()));
             arguments.add(lease.owner().value());
         }
-        arguments.addAll(List.of(ttl(leases.get(0)), retention));
-        return (leases.get(0).isRead() ? ReadScripts.RENEW : LockScripts.RENEW).on(allKeys, arguments);
+        arguments.addAll(List.of(ttl(leases.getFirst()), retention));
+        return (leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW).on(allKeys, arguments);
     }
 
     public Script.Call release(LockRequest request, Optional<QueuePosition> position) {

@@ -113,7 +113,7 @@ public final class RedisReleaseSignals implements ReleaseSignals, AutoCloseable 
                 name,
                 signalledChannel
                         .filter(channel -> !channel.startsWith(context.channel()))
-                        .map(other -> TIME_TO_ASK));
+                        .map(_ -> TIME_TO_ASK));
     }
 
     /** The entry of this backend in the waiting list of a lock, or empty if none of its calls waits for the lock. */

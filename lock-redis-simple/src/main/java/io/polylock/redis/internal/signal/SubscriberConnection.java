@@ -196,7 +196,7 @@ public final class SubscriberConnection implements SignalSubscriber {
             if (!isCurrent(this)) {
                 abort();
             } else if (confirmed.complete(null) && endGap()) {
-                context.listener().gap(lock -> true);
+                context.listener().gap(_ -> true);
             }
         }
 
@@ -276,7 +276,7 @@ public final class SubscriberConnection implements SignalSubscriber {
         private void subscribeAgain(long before) {
             try {
                 subscribe(context.channel());
-            } catch (RuntimeException e) {
+            } catch (RuntimeException _) {
                 endSilent(this);
                 return;
             }

@@ -40,7 +40,7 @@ public final class BrokenConnections {
      */
     void closeSilent(Object[] parameters) {
         Future<?> _ = close(all, each -> isSilent(each, parameters));
-        Future<?> unusedPings = forEach(free, this::isIdle, this::ping);
+        Future<?> _ = forEach(free, this::isIdle, this::ping);
     }
 
     /** Closes the idle connections, because the address of the master may lead new ones to another server. */
@@ -77,7 +77,7 @@ public final class BrokenConnections {
     /** Closes a connection that does not answer a ping within the client's timeout, unless it is in use by then. */
     private void ping(RedisConnection connection) {
         Channel pinged = connection.getChannel();
-        connection.async(StringCodec.INSTANCE, RedisCommands.PING).whenComplete((pong, failure) -> {
+        connection.async(StringCodec.INSTANCE, RedisCommands.PING).whenComplete((_, failure) -> {
             if (failure instanceof RedisTimeoutException && pinged.isActive()) {
                 Future<?> _ = close(List.of(connection), free::contains);
             }
@@ -93,7 +93,7 @@ public final class BrokenConnections {
     @SuppressWarnings("ReferenceEquality")
     private static boolean hasParameters(QueueCommand command, Object[] parameters) {
         if (command instanceof CommandsData batch) {
-            return hasParameters(batch.getCommands().get(0), parameters);
+            return hasParameters(batch.getCommands().getFirst(), parameters);
         }
         return command instanceof CommandData<?, ?> data && data.getParams() == parameters;
     }

@@ -216,7 +216,7 @@ public final class RedissonInternals {
     /** The connections to the master of a key. None after the client was shut down, because its network threads then reject tasks. */
     public BrokenConnections connections(String key) {
         return master(key)
-                .filter(master -> !isShutDown())
+                .filter(_ -> !isShutDown())
                 .map(master -> master.getEntry(master.getClient()))
                 .map(node -> node.getConnectionsHolder())
                 .map(pool -> new BrokenConnections(pool.getAllConnections(), pool.getFreeConnections()))
@@ -275,7 +275,7 @@ public final class RedissonInternals {
                 .createCommandBatchService(BatchOptions.defaults()
                         .retryAttempts(0)
                         .responseTimeout(RetrySchedule.timeoutMillis(deadline), TimeUnit.MILLISECONDS));
-        Optional<MasterSlaveEntry> master = master(requests.get(0).call().lockKey());
+        Optional<MasterSlaveEntry> master = master(requests.getFirst().call().lockKey());
         List<Sent> written = requests.stream()
                 .map(request -> write(
                         request.call().script().digest(),
@@ -286,17 +286,17 @@ public final class RedissonInternals {
                                 EVALSHA,
                                 parameters)))
                 .toList();
-        Runnable onMissingAnswer = once(written.get(0).onMissingAnswer);
+        Runnable onMissingAnswer = once(written.getFirst().onMissingAnswer);
         List<Sent> sent = new ArrayList<>(written.size());
         for (Sent each : written) {
             each.guard.rejectAfterErrorOf(each.reply);
-            Optional<CompletableFuture<Integer>> replicas = replicaWithin.map(within -> new CompletableFuture<>());
+            Optional<CompletableFuture<Integer>> replicas = replicaWithin.map(_ -> new CompletableFuture<>());
             sent.add(new Sent(each.request, each.reply, each.guard, onMissingAnswer, replicas));
         }
         if (master.isPresent() && replicaWithin.isPresent()) {
             WaitArgument one = new WaitArgument(sent);
             RedisCommand<Integer> wait = new RedisCommand<>("WAIT", (Convertor<Integer>) one::answered);
-            Future<?> unusedFirstAnswer = batch.writeAsync(
+            Future<?> _ = batch.writeAsync(
                     master.get(),
                     StringCodec.INSTANCE,
                     wait,
@@ -317,7 +317,7 @@ public final class RedissonInternals {
     }
 
     private static void execute(CommandBatchService batch, List<Sent> scripts) {
-        Future<?> _ = Futures.started(batch::executeAsync).whenComplete((result, failure) -> {
+        Future<?> _ = Futures.started(batch::executeAsync).whenComplete((_, failure) -> {
             if (failure == null) {
                 scripts.forEach(script -> script.replicas.ifPresent(replicas -> replicas.complete(0)));
             } else {
@@ -339,7 +339,7 @@ public final class RedissonInternals {
                 .orElse(failure);
         for (Sent script : scripts) {
             script.reply.completeExceptionally(error);
-            script.replicas.ifPresent(replicas -> replicas.completeExceptionally(errors.get(errors.size() - 1)));
+            script.replicas.ifPresent(replicas -> replicas.completeExceptionally(errors.getLast()));
         }
     }
 

@@ -36,7 +36,7 @@ record RetrySchedule(Deadline end, int retries) {
 
     /** The remaining time as a timeout of Redisson: at least 1 ms, at most a day. */
     static int timeoutMillis(Deadline end) {
-        return Math.max(1, Math.min(LONGEST_TIMEOUT_MILLIS, end.remainingMillis()));
+        return Math.clamp(end.remainingMillis(), 1, LONGEST_TIMEOUT_MILLIS);
     }
 
     private static long plannedMillis(int attempt) {

@@ -12,6 +12,6 @@ import java.util.List;
 public record ScriptCall(LuaScript script, List<String> keys, List<String> arguments) {
 
     public String lockKey() {
-        return keys.get(0);
+        return keys.getFirst();
     }
 }

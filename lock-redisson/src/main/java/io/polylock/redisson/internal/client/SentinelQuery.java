@@ -60,11 +60,11 @@ public final class SentinelQuery {
     private CompletableFuture<View> ask(RedisURI address) {
         RedisClient sentinel = manager().createClient(NodeType.SENTINEL, address, null);
         // the application's connection listeners must not take these connections for changes of the topology
-        sentinel.getConfig().setConnectedListener(_ -> {}).setDisconnectedListener(ignored -> {});
+        sentinel.getConfig().setConnectedListener(_ -> {}).setDisconnectedListener(_ -> {});
         return sentinel.connectAsync()
                 .thenCompose(connection -> connection.<Map<String, String>, Map<String, String>>async(
                         StringCodec.INSTANCE, RedisCommands.SENTINEL_MASTER, config().getMasterName()))
-                .whenComplete((fields, failure) -> {
+                .whenComplete((_, _) -> {
                     var _ = sentinel.shutdownAsync();
                 })
                 .thenCompose(fields -> view(address.getScheme(), fields))

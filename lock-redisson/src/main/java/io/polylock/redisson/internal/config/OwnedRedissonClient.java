@@ -105,7 +105,7 @@ public final class OwnedRedissonClient implements AutoCloseable {
                     var _ = channel.close();
                 };
                 loop.addShutdownHook(close);
-                Future<?> _ = channel.closeFuture().addListener(ended -> loop.removeShutdownHook(close));
+                Future<?> _ = channel.closeFuture().addListener(_ -> loop.removeShutdownHook(close));
             }
         }
     }

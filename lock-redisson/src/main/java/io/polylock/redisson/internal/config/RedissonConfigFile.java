@@ -58,7 +58,7 @@ final class RedissonConfigFile {
         String text;
         try {
             text = decoded(Files.readAllBytes(file.toPath()));
-        } catch (CharacterCodingException e) {
+        } catch (CharacterCodingException _) {
             throw unreadable(file, "it is neither UTF-8 nor UTF-16");
         } catch (IOException e) {
             throw unreadable(file, "the file cannot be opened (" + e.getClass().getSimpleName() + ")");

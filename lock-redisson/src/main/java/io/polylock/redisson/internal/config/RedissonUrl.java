@@ -89,7 +89,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
             throw new IllegalArgumentException("a " + url.scheme() + " URL must name one host, because several need"
                     + " Redisson's configuration in a file (redisson:file.yaml): " + url);
         }
-        BackendUrl.Host host = url.hosts().get(0);
+        BackendUrl.Host host = url.hosts().getFirst();
         return new BackendUrl.Host(host.name(), OptionalInt.of(host.port().orElse(DEFAULT_PORT)));
     }
 
@@ -152,7 +152,7 @@ public record RedissonUrl(Config config, String withoutPasswords) {
             return KeyStore.getInstance(store, password.map(String::toCharArray).orElse(null))
                             .size()
                     > 0;
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+        } catch (IOException | GeneralSecurityException | IllegalArgumentException _) {
             return false;
         }
     }

@@ -26,28 +26,21 @@ final class ServerAddresses {
     }
 
     private static Stream<String> of(BaseConfig<?> servers) {
-        if (servers instanceof SingleServerConfig single) {
-            return Stream.of(single.getAddress());
-        }
-        if (servers instanceof SentinelServersConfig sentinels) {
-            return sentinels.getSentinelAddresses().stream();
-        }
-        if (servers instanceof ClusterServersConfig cluster) {
-            return cluster.getNodeAddresses().stream();
-        }
-        if (servers instanceof ReplicatedServersConfig replicated) {
-            return replicated.getNodeAddresses().stream();
-        }
-        return servers instanceof MasterSlaveServersConfig known
-                ? Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream())
-                : Stream.empty();
+        return switch (servers) {
+            case SingleServerConfig single -> Stream.of(single.getAddress());
+            case SentinelServersConfig sentinels -> sentinels.getSentinelAddresses().stream();
+            case ClusterServersConfig cluster -> cluster.getNodeAddresses().stream();
+            case ReplicatedServersConfig replicated -> replicated.getNodeAddresses().stream();
+            case MasterSlaveServersConfig known -> Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream());
+            case null, default -> Stream.empty();
+        };
     }
 
     private static boolean isReadable(String text) {
         try {
             RedisURI address = new RedisURI(text);
             return text.indexOf('@') < 0 || address.getPassword() != null;
-        } catch (RuntimeException e) { // not passed on, because it quotes the address, which may contain a password
+        } catch (RuntimeException _) { // not passed on, because it quotes the address, which may contain a password
             return false;
         }
     }

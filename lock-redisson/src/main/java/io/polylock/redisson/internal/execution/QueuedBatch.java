@@ -52,7 +52,7 @@ final class QueuedBatch {
         Map<String, List<Member>> byMaster = new HashMap<>();
         for (BatchedRequest<Supplier<ScriptCall>, Object> request : requests) {
             ScriptCall call = request.content().get();
-            byMaster.computeIfAbsent(executor.masterOf(call::lockKey), master -> new ArrayList<>())
+            byMaster.computeIfAbsent(executor.masterOf(call::lockKey), _ -> new ArrayList<>())
                     .add(new Member(request, new ScriptRequest(call, request.deadline(), request::claim)));
         }
         byMaster.values().forEach(group -> send(group, deadline));
@@ -81,8 +81,8 @@ final class QueuedBatch {
     private void send(List<Member> group, Deadline deadline) {
         try {
             if (group.size() == 1 && !repetitions.areAwaitedApart()) {
-                ScriptProgress sent = acknowledgement.send(group.get(0).script);
-                advance(group.get(0).request, () -> sent);
+                ScriptProgress sent = acknowledgement.send(group.getFirst().script);
+                advance(group.getFirst().request, () -> sent);
                 return;
             }
             Iterator<ScriptProgress.Waiting> sent = acknowledgement
@@ -114,7 +114,7 @@ final class QueuedBatch {
             ScriptProgress progress = step.get();
             if (progress instanceof ScriptProgress.Waiting waiting) {
                 open.put(request, waiting);
-                Future<?> _ = waiting.answer().handle((reply, failure) -> answered.add(request));
+                Future<?> _ = waiting.answer().handle((_, _) -> answered.add(request));
             } else {
                 request.answered(progress.finish());
             }
@@ -128,7 +128,7 @@ final class QueuedBatch {
         Optional<BatchedRequest<?, Object>> next = Optional.empty();
         try {
             next = Optional.ofNullable(answered.poll(deadline.remainingNanos(), TimeUnit.NANOSECONDS));
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
         return next.orElseGet(() -> open.keySet().iterator().next());

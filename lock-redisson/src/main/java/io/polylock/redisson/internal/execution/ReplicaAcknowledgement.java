@@ -68,7 +68,7 @@ public final class ReplicaAcknowledgement {
 
     ScriptProgress.Waiting send(ScriptRequest request) {
         return send(List.of(request), request.deadline(), () -> List.of(internals.sendDigest(request)))
-                .get(0);
+                .getFirst();
     }
 
     /**
@@ -82,7 +82,7 @@ public final class ReplicaAcknowledgement {
 
     private List<ScriptProgress.Waiting> send(
             List<ScriptRequest> requests, Deadline deadline, Supplier<List<Sent>> sendWithoutWait) {
-        ScriptCall first = requests.get(0).call();
+        ScriptCall first = requests.getFirst().call();
         Optional<InetSocketAddress> master =
                 internals.checksReplicas() ? internals.masterAddress(first.lockKey()) : Optional.empty();
         if (internals.checksSentinels()) {
@@ -136,7 +136,7 @@ public final class ReplicaAcknowledgement {
 
     private ScriptProgress sendAgain(ScriptRequest request, Optional<InetSocketAddress> master) {
         Sent sent = afterGrant(
-                () -> sendWithWait(List.of(request), request.deadline()).get(0));
+                () -> sendWithWait(List.of(request), request.deadline()).getFirst());
         return new ScriptProgress.Waiting(
                 sent.reply(), () -> afterGrant(() -> acknowledge(sent, executor.reply(sent), master)));
     }

@@ -170,7 +170,7 @@ public final class ScriptExecutor implements AutoCloseable {
         try {
             var _ = await(task.apply(internals.connections(request.call().lockKey())), deadline);
             return true;
-        } catch (LockBackendException | RejectedExecutionException e) {
+        } catch (LockBackendException | RejectedExecutionException _) {
             return false;
         }
     }

@@ -112,7 +112,7 @@ public final class ScriptQueues {
         List<Supplier<ScriptCall>> calls = subjects.stream()
                 .<Supplier<ScriptCall>>map(subject -> () -> script.apply(subject))
                 .toList();
-        Master master = master(() -> calls.get(0).get().lockKey());
+        Master master = master(() -> calls.getFirst().get().lockKey());
         return master.queue(Kind.HAND_OVER).runNow(calls, deadline).stream()
                 .map(request -> ScriptResult.of(request::reply))
                 .toList();
@@ -142,7 +142,7 @@ public final class ScriptQueues {
         Master master = new Master(new EnumMap<>(Kind.class), new AtomicInteger());
         for (Kind kind : Kind.values()) {
             int most = kind == Kind.ACQUIRE ? AcquireLimiter.unreserved(connections) : connections;
-            master.queues.put(kind, new RequestQueue<>(shared, most, call -> BYTES, runBatch));
+            master.queues.put(kind, new RequestQueue<>(shared, most, _ -> BYTES, runBatch));
         }
         return master;
     }

@@ -102,7 +102,7 @@ public final class SentinelCheck {
     /** Redisson does not need the command, so a user of the sentinels may lack the privilege to it. */
     private boolean isForbidden(Poll poll) {
         boolean forbidden = poll.answers.stream()
-                .anyMatch(answer -> answer.handle((view, failure) -> failure != null
+                .anyMatch(answer -> answer.handle((_, failure) -> failure != null
                                 && RedissonErrors.of(serverName, failure).outcome() == Outcome.REFUSED)
                         .getNow(false));
         if (forbidden) {

@@ -67,8 +67,8 @@ public final class ScriptCalls {
             keys.addAll(List.of(key, RedissonKeys.companion(key)));
             arguments.add(lease.isRead() ? lease.owner().value() : ownerField(lease.owner()));
         }
-        arguments.addAll(concat(List.of(ttlMillis(leases.get(0)), retentionMillis), countReplicas));
-        return new ScriptCall(leases.get(0).isRead() ? ReadScripts.RENEW : LockScripts.RENEW, keys, arguments);
+        arguments.addAll(concat(List.of(ttlMillis(leases.getFirst()), retentionMillis), countReplicas));
+        return new ScriptCall(leases.getFirst().isRead() ? ReadScripts.RENEW : LockScripts.RENEW, keys, arguments);
     }
 
     public ScriptCall release(LockRequest request) {

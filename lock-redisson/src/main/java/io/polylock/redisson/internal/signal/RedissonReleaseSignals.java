@@ -109,7 +109,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
 
     @Override
     public Optional<Duration> leftToOthers(LockName name) {
-        return contendedReleases.get(name).map(others -> TIME_TO_ASK);
+        return contendedReleases.get(name).map(_ -> TIME_TO_ASK);
     }
 
     /** A subscription beyond its limit would wait inside Redisson, and hold back those to other channels. */
@@ -159,7 +159,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
     /** To be called before a release is sent. The result takes the reply, like that of {@link ReleaseChannel#beginRelease}. */
     public Consumer<Object> beginRelease(LockRequest request) {
         if (request.isRead()) {
-            return reply -> {}; // the end of a group is signalled to all clients, also to this one
+            return _ -> {}; // the end of a group is signalled to all clients, also to this one
         }
         LockName name = request.name();
         String channelName = calls.channel(name);
@@ -179,7 +179,7 @@ public final class RedissonReleaseSignals implements ReleaseSignals, AutoCloseab
         if (!calls.needsSeparateSignal(name)) {
             return;
         }
-        internals.channel(calls.channel(name)).publishAsync(0L).whenComplete((receivers, failure) -> {
+        internals.channel(calls.channel(name)).publishAsync(0L).whenComplete((_, failure) -> {
             if (failure != null) {
                 SafeLog.log(
                         Level.DEBUG,

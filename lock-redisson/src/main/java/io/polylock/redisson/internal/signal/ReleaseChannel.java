@@ -167,7 +167,7 @@ public final class ReleaseChannel {
 
     @GuardedBy("this")
     private TopicSubscription current() {
-        return subscriptions.get(subscriptions.size() - 1);
+        return subscriptions.getLast();
     }
 
     private synchronized boolean isConfirmed() {
@@ -189,10 +189,10 @@ public final class ReleaseChannel {
             }
             subscriptions.add(next);
             if (subscriptions.size() > MOST_SUBSCRIPTIONS) {
-                subscriptions.remove(0);
+                subscriptions.removeFirst();
             }
         }
-        Future<?> _ = next.confirmed.whenComplete((done, failure) -> {
+        Future<?> _ = next.confirmed.whenComplete((_, failure) -> {
             if (failure == null) {
                 cancelled.end(); // Redisson may have restored it in the meantime
                 reportGap();
@@ -249,7 +249,7 @@ public final class ReleaseChannel {
             // the status listener comes first, so that a cancellation between the two is noticed
             Future<?> _ = Futures.started(
                             () -> topic.addListenerAsync((StatusListener) this).thenCompose(this::addMessageListener))
-                    .whenComplete((done, failure) -> completed(failure));
+                    .whenComplete((_, failure) -> completed(failure));
         }
 
         private CompletionStage<Void> addMessageListener(Integer statusId) {

@@ -84,7 +84,7 @@ record HolderCount(Quorum quorum, Answers<Optional<Holder>> reports) {
 
     /** The remaining time is the one until no majority holds the lock any more. */
     private Holder merge(List<Holder> same) {
-        Holder first = same.get(0);
+        Holder first = same.getFirst();
         List<Duration> remaining = same.stream()
                 .flatMap(holder -> holder.remaining().stream())
                 .sorted(Comparator.reverseOrder())

@@ -56,7 +56,7 @@ public final class AttemptLimiter {
     public CompletableFuture<Acquisition> submit(LockRequest request) {
         opened();
         return Futures.started(() -> limit == NO_LIMIT ? start(request) : enqueue(request))
-                .whenComplete((answer, failure) -> closed());
+                .whenComplete((_, _) -> closed());
     }
 
     /** Fails the attempts that have not started. */
@@ -96,7 +96,7 @@ public final class AttemptLimiter {
     private CompletableFuture<Acquisition> start(LockRequest request) {
         long startNanos = clock.nanoTime();
         long timeNanos = request.answerWithin().toNanos();
-        return attempt.apply(request).whenComplete((answer, failure) -> {
+        return attempt.apply(request).whenComplete((_, failure) -> {
             long tookNanos = clock.nanoTime() - startNanos;
             if (failure != null && tookNanos > timeNanos / 2) {
                 lowerLimit();

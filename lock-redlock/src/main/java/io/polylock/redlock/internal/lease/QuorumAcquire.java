@@ -102,28 +102,26 @@ public final class QuorumAcquire {
         LockBackendException failure = failedToConfirm.get(node);
         return failure != null
                 ? CompletableFuture.failedFuture(failure)
-                : joins.computeIfAbsent(node, first -> node.join(request.withAnswerWithin(left), giver));
+                : joins.computeIfAbsent(node, _ -> node.join(request.withAnswerWithin(left), giver));
     }
 
     private QuorumDecision count(Answers<Vote.Join> votes) {
         QuorumDecision decision = new QuorumDecision(rules, giver.isPresent() ? Purpose.HAND_OVER : Purpose.ACQUIRE);
         votes.received().forEach((node, vote) -> {
-            if (vote instanceof Acquisition.Contended contended) {
-                decision.contended(contended.freeIn());
-            } else if (BlockingNodeAdapter.isPlainGrant(vote)) {
-                decision.granted();
-            } else {
-                decision.joined(node.number(), (Vote.Joined) vote);
+            switch (vote) {
+                case Acquisition.Contended(var freeIn) -> decision.contended(freeIn);
+                case Vote.Joined joined when BlockingNodeAdapter.isPlainGrant(joined) -> decision.granted();
+                case Vote.Joined joined -> decision.joined(node.number(), joined);
             }
         });
-        votes.failures().forEach((node, failure) -> decision.silent());
+        votes.failures().forEach((_, _) -> decision.silent());
         return decision;
     }
 
     private CompletableFuture<Acquisition> afterVotes(Answers<Vote.Join> votes) {
         QuorumDecision decision = count(votes);
         if (decision.verdict() != Verdict.JOINED) {
-            return giveBack(votes).thenApply(done -> contendedOrThrow(decision, votes));
+            return giveBack(votes).thenApply(_ -> contendedOrThrow(decision, votes));
         }
         if (rules.tokens() == Tokens.UNFENCED) {
             return granted(OptionalLong.empty());
@@ -142,7 +140,7 @@ public final class QuorumAcquire {
                                 rules.maxSkew())),
                 answers -> plan.isDecided(answers.received().values(), rules),
                 answers -> Optional.of(rules.nodeDeadline())
-                        .filter(patience -> !answers.received().isEmpty() && hasLateGrant(votes)));
+                        .filter(_ -> !answers.received().isEmpty() && hasLateGrant(votes)));
         return quorum.ask(targets, stepLimit(), question)
                 .thenCompose(answers -> afterConfirmations(plan, votes, answers));
     }
@@ -174,7 +172,7 @@ public final class QuorumAcquire {
             failedToConfirm.putAll(faults);
             return run();
         }
-        return giveBack(votes).thenApply(done -> {
+        return giveBack(votes).thenApply(_ -> {
             LockBackendException unavailable = unavailable(votes);
             if (giver.isPresent() || unavailable.outcome() == Outcome.UNKNOWN) {
                 throw unavailable;
@@ -185,15 +183,15 @@ public final class QuorumAcquire {
 
     /** The reason of a refusal that is a fault of the node; empty if another owner is the reason. */
     private Optional<String> faultIn(Vote.Confirmation answer) {
-        if (!(answer instanceof Vote.Refused refused)) {
-            return Optional.empty();
-        }
-        return switch (refused.reason()) {
-            case FORGOTTEN -> Optional.of("it has lost its data since it joined");
-            case AHEAD_OF_CLOCK ->
-                Optional.of("its clock is more than " + DurationText.exact(rules.maxSkew())
-                        + " (maxSkew) behind that of another node");
-            case NOT_OWNER, OUTDATED -> Optional.empty();
+        return switch (answer) {
+            case Vote.Confirmed _ -> Optional.empty();
+            case Vote.Refused(var reason) -> switch (reason) {
+                case FORGOTTEN -> Optional.of("it has lost its data since it joined");
+                case AHEAD_OF_CLOCK ->
+                    Optional.of("its clock is more than " + DurationText.exact(rules.maxSkew())
+                            + " (maxSkew) behind that of another node");
+                case NOT_OWNER, OUTDATED -> Optional.empty();
+            };
         };
     }
 
@@ -236,10 +234,10 @@ public final class QuorumAcquire {
                 .filter(node -> votes.received().containsKey(node) || failedToConfirm.containsKey(node))
                 .toList();
         Question<Ownership> question = new Question<>(
-                (node, left) ->
+                (node, _) ->
                         node.releases().repeatIfMissed(request, node.releases().release(request)),
                 answers -> answers.received().keySet().containsAll(granted),
-                answers -> Optional.of(rules.nodeDeadline()));
+                _ -> Optional.of(rules.nodeDeadline()));
         return quorum.ask(nodes, stepLimit(), question)
                 .thenAccept(answers -> answers.failures().forEach((node, failure) -> {
                     if (!answers.requests().containsKey(node)) {
@@ -283,7 +281,7 @@ public final class QuorumAcquire {
         String what = "lock '" + request.name() + "'";
         if (!times.isEmpty()) {
             int counting = votes.received().size() - times.size();
-            Duration wait = times.get(Math.max(1, Math.min(times.size(), quorum.majority() - counting)) - 1);
+            Duration wait = times.get(Math.clamp(quorum.majority() - counting, 1, times.size()) - 1);
             what += " (" + times.size() + " nodes are new or have lost their data, and count in "
                     + wait.plusMillis(999).toSeconds() + " s"
                     + (counting == 0

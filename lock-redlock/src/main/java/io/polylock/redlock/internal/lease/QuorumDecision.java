@@ -160,7 +160,7 @@ final class QuorumDecision {
             return Optional.empty();
         }
         List<Duration> candidates = freeIn.stream().sorted().toList().subList(fewestToExpire - 1, mostToExpire);
-        Duration spread = candidates.get(candidates.size() - 1).minus(candidates.get(0));
+        Duration spread = candidates.getLast().minus(candidates.getFirst());
         Duration median = candidates.get((candidates.size() - 1) / 2);
         return spread.compareTo(tolerance) <= 0 ? Optional.of(median) : Optional.empty();
     }

@@ -83,7 +83,7 @@ public final class QuorumRenewal {
         List<CompletableFuture<OwnershipCount>> counts = IntStream.range(0, allowed.size())
                 .mapToObj(i -> renewAndRegain(
                         allowed.get(i).withAnswerWithin(limit),
-                        (node, left) -> batches.computeIfAbsent(node, first -> node.renewAll(allowed, left))
+                        (node, left) -> batches.computeIfAbsent(node, _ -> node.renewAll(allowed, left))
                                 .get(i)))
                 .toList();
         Futures.awaitAll(counts, quorum.clock(), limit.plus(Round.OVERRUN.multipliedBy(2)));
@@ -170,7 +170,7 @@ public final class QuorumRenewal {
                             regain(new LeaseOnNode(request.owner(), node), request);
                         }
                     })
-                    .whenComplete((done, failure) -> mayRegain.remove(request.owner(), mark));
+                    .whenComplete((_, _) -> mayRegain.remove(request.owner(), mark));
             return count;
         });
     }
@@ -223,7 +223,7 @@ public final class QuorumRenewal {
                             }
                         })
                         : CompletableFuture.allOf())
-                .whenComplete((done, failure) -> regaining.remove(onNode));
+                .whenComplete((_, _) -> regaining.remove(onNode));
     }
 
     private LockClock.Scheduled stopCounting(LeaseOnNode onNode, LockRequest request) {

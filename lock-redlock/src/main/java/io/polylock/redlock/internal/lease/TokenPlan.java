@@ -38,7 +38,7 @@ record TokenPlan(long token, List<Integer> targets) {
     static TokenPlan of(Map<Integer, Joined> votes, QuorumRules rules) {
         List<Entry<Integer, Joined>> repetition = largestRepetition(votes);
         return repetition.size() >= rules.majority()
-                ? of(repetition.get(0).getValue().token(), repetition)
+                ? of(repetition.getFirst().getValue().token(), repetition)
                 : next(votes, rules);
     }
 
@@ -87,7 +87,7 @@ record TokenPlan(long token, List<Integer> targets) {
     }
 
     private static long nextToken(List<Entry<Integer, Joined>> byToken) {
-        return 1 + byToken.get(byToken.size() - 1).getValue().token();
+        return 1 + byToken.getLast().getValue().token();
     }
 
     private static boolean isConfirmable(List<Entry<Integer, Joined>> byToken, QuorumRules rules) {

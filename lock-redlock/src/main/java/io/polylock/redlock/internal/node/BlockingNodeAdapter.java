@@ -50,8 +50,14 @@ public final class BlockingNodeAdapter implements AsyncQuorumMember {
                 request,
                 limited -> backend.feature(QuorumMember.class)
                         .map(member -> member.join(limited, giver))
-                        .orElseGet(
-                                () -> acquire(limited, giver) instanceof Acquisition.Contended no ? no : PLAIN_GRANT));
+                        .orElseGet(() -> asVote(acquire(limited, giver))));
+    }
+
+    private static Vote.Join asVote(Acquisition acquisition) {
+        return switch (acquisition) {
+            case Acquisition.Granted _ -> PLAIN_GRANT;
+            case Acquisition.Contended contended -> contended;
+        };
     }
 
     private Acquisition acquire(LockRequest request, Optional<OwnerToken> giver) {
@@ -85,6 +91,7 @@ public final class BlockingNodeAdapter implements AsyncQuorumMember {
                 .toList();
     }
 
+    /** Uses no pattern switch, whose first use loads classes, because a renewal must work while the heap is full. */
     private static Ownership ownership(RenewResult result) {
         if (result instanceof RenewResult.Failed failed) {
             throw failed.failure();

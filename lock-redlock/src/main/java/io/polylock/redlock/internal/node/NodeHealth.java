@@ -86,7 +86,7 @@ public final class NodeHealth {
         Optional<Duration> quarantine = shared.rules().quarantineLeft(age);
         isQuarantined = quarantine.isPresent();
         quarantine
-                .filter(left -> !incarnation.equals(youngIncarnation.getAndSet(incarnation)))
+                .filter(_ -> !incarnation.equals(youngIncarnation.getAndSet(incarnation)))
                 .ifPresent(left -> shared.events().quarantined(node.name(), left));
     }
 

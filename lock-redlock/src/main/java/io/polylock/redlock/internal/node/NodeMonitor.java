@@ -60,14 +60,14 @@ public final class NodeMonitor {
 
     /** The next check is also scheduled if this one gets no thread. */
     private void start() {
-        var _ = Futures.started(() -> CompletableFuture.allOf().thenComposeAsync(now -> node.send(this::check), thread))
-                .whenComplete((done, failure) -> schedule());
+        var _ = Futures.started(() -> CompletableFuture.allOf().thenComposeAsync(_ -> node.send(this::check), thread))
+                .whenComplete((_, _) -> schedule());
     }
 
     private synchronized void schedule() {
         Duration longer = urgentPause.orElse(FIRST_PAUSE).multipliedBy(2);
         urgentPause = Optional.of(Collections.min(List.of(longer, LONGEST_PAUSE)))
-                .filter(pause -> node.releases().hasMissed() || node.health().isDown());
+                .filter(_ -> node.releases().hasMissed() || node.health().isDown());
         checkAfter(urgentPause.orElse(shared.rules().checkInterval()));
     }
 

@@ -57,8 +57,8 @@ public final class NodeReleases {
         CompletableFuture<OwnerToken> ended = new CompletableFuture<>();
         CompletableFuture<?> before = lastUnderWay.put(owner, ended);
         CompletableFuture<T> answer =
-                before == null ? node.send(request) : before.thenCompose(done -> node.send(request));
-        return answer.whenComplete((value, failure) -> {
+                before == null ? node.send(request) : before.thenCompose(_ -> node.send(request));
+        return answer.whenComplete((_, _) -> {
             lastUnderWay.remove(owner, ended);
             ended.complete(owner);
         });
@@ -73,7 +73,7 @@ public final class NodeReleases {
     }
 
     private CompletableFuture<Ownership> repeatIfMissed(Missed release, CompletableFuture<Ownership> sent) {
-        return sent.whenComplete((answer, failure) -> {
+        return sent.whenComplete((_, failure) -> {
             OwnerToken owner = release.request.owner();
             if (!neverJoined.remove(owner) && failure != null && !lastUnderWay.containsKey(owner)) {
                 remember(release);

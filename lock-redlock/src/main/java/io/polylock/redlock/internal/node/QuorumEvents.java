@@ -87,7 +87,7 @@ public final class QuorumEvents {
     /** For a lasting fault. Each subject has its own minute. */
     private void warnOncePerMinute(String subject, String message, Consumer<RedlockListener> event) {
         long now = clock.nanoTime();
-        AtomicLong lastNanos = lastWarningNanos.computeIfAbsent(subject, first -> new AtomicLong(now - MINUTE_NANOS));
+        AtomicLong lastNanos = lastWarningNanos.computeIfAbsent(subject, _ -> new AtomicLong(now - MINUTE_NANOS));
         long last = lastNanos.get();
         if (now - last >= MINUTE_NANOS && lastNanos.compareAndSet(last, now)) {
             warn(message, event);
@@ -105,7 +105,7 @@ public final class QuorumEvents {
             BestEffort.isolate(Level.WARNING, "a listener of a quorum failed", () -> event.accept(listener));
         };
         var _ = Futures.started(() -> CompletableFuture.runAsync(report, executor))
-                .whenComplete((done, refusal) -> {
+                .whenComplete((_, refusal) -> {
                     if (refusal != null && !(refusal instanceof RejectedExecutionException)) {
                         log.run();
                     }

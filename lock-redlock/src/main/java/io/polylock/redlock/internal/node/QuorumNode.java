@@ -149,7 +149,7 @@ public final class QuorumNode {
     /** Starts a request, and records whether the node answers. Every failure is reported by the future. */
     public <T> CompletableFuture<T> send(Supplier<? extends CompletionStage<T>> request) {
         long start = shared.clock.nanoTime();
-        return Futures.<T>started(request).whenComplete((answer, failure) -> {
+        return Futures.<T>started(request).whenComplete((_, failure) -> {
             if (failure == null) {
                 health.answered();
             } else {

@@ -33,7 +33,7 @@ public record QuorumRules(int nodes, Tokens tokens, Duration nodeDeadline, Durat
 
     /** The time between two checks of a healthy node: a quarter of the {@link #quarantine}, and 250 ms to 15 s. */
     public Duration checkInterval() {
-        return Duration.ofMillis(Math.max(250, Math.min(15_000, quarantine().toMillis() / 4)));
+        return Duration.ofMillis(Math.clamp(quarantine().toMillis() / 4, 250, 15_000));
     }
 
     /** False if the lock of the request could outlast the {@link #quarantine}. */

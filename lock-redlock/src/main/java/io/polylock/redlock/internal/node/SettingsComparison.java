@@ -72,9 +72,9 @@ public final class SettingsComparison {
 
     private Optional<String> difference(String text) {
         List<String> other = List.of(text.split(SEPARATOR, -1));
-        if (!other.get(0).equals(own)) {
+        if (!other.getFirst().equals(own)) {
             return Optional.of(
-                    "this client has " + forMessage(own) + ", and the other has " + forMessage(other.get(0)));
+                    "this client has " + forMessage(own) + ", and the other has " + forMessage(other.getFirst()));
         }
         List<String> known = List.copyOf(ids.values());
         return known.size() < rules.nodes() || known.containsAll(other.subList(1, other.size()))

@@ -52,7 +52,7 @@ public record Quorum(
                 .allMatch(node ->
                         answers.received().containsKey(node) || node.health().isDown());
         return afterMajority(answers.received().size(), onlyDown ? rules.nodeDeadline() : patience)
-                .filter(any -> answers.requests().size() == nodes.size());
+                .filter(_ -> answers.requests().size() == nodes.size());
     }
 
     /** Waits for the result of a request. An interrupt stays set, and does not end the wait, because the outcome would be unknown. */

@@ -30,7 +30,7 @@ public final class QuorumReleaseSignals implements ReleaseSignals {
         Question<Subscription> question = new Question<>(
                 (node, limit) -> node.subscriptions().start(limit, left -> subscription.subscribe(node, name, left)),
                 answers -> answers.received().size() >= quorum.majority(),
-                answers -> Optional.empty());
+                _ -> Optional.empty());
         try {
             Answers<Subscription> answers = quorum.askAll(answerWithin, question);
             if (answers.received().size() < quorum.majority()) {
@@ -58,7 +58,7 @@ public final class QuorumReleaseSignals implements ReleaseSignals {
                 (node, limit) -> node.subscriptions()
                         .start(limit, left -> node.feature(ReleaseSignals.class).passOn(name, left)),
                 answers -> answers.count(true) >= quorum.majority() || answers.count(false) >= quorum.majority(),
-                answers -> Optional.empty());
+                _ -> Optional.empty());
         return quorum.askAll(answerWithin, question).count(true) > 0;
     }
 
