@@ -8,7 +8,6 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -33,7 +32,6 @@ public final class ApplicationServer {
         watchdog.start();
         Set<Thread> ofServer = Thread.getAllStackTraces().keySet();
         WeakReference<ClassLoader> loader = run(arguments[0], List.of(arguments).subList(1, arguments.length));
-        displaceRecords();
         long start = System.nanoTime();
         while ((loader.get() != null || !threadsBut(ofServer).isEmpty())
                 && System.nanoTime() - start < PATIENCE.toNanos()) {
@@ -43,12 +41,6 @@ public final class ApplicationServer {
         System.out.println("class loader collected: " + (loader.get() == null));
         System.out.println("threads left: " + threadsBut(ofServer));
         System.exit(0);
-    }
-
-    /** JDK 17 keeps the record class whose generated methods it has linked last, until the next one of any application follows. */
-    private static void displaceRecords() {
-        record Other(String name) {}
-        System.out.println(new HashSet<>(List.of(new Other("a"), new Other("a"))));
     }
 
     private static List<String> threadsBut(Set<Thread> ofServer) {

@@ -79,8 +79,13 @@ class UndeploymentIT {
     }
 
     private static void assertNothingStays(Class<?> application, String... urls) throws Exception {
-        // Caches of the JDK refer to classes softly, which does not keep them when memory is needed.
-        List<String> options = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:SoftRefLRUPolicyMSPerMB=0");
+        List<String> options = List.of(
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                // Caches of the JDK refer to classes softly, which does not keep them when memory is needed.
+                "-XX:SoftRefLRUPolicyMSPerMB=0",
+                // Netty would register a listener with Flight Recorder, which keeps the class loader.
+                "-Dio.netty.jfr.enabled=false");
         List<String> arguments =
                 Stream.concat(Stream.of(application.getName()), Stream.of(urls)).toList();
         try (ChildJvm server = ChildJvm.start(
