@@ -32,7 +32,7 @@ final class ServerAddresses {
             case ClusterServersConfig cluster -> cluster.getNodeAddresses().stream();
             case ReplicatedServersConfig replicated -> replicated.getNodeAddresses().stream();
             case MasterSlaveServersConfig known -> Stream.concat(Stream.of(known.getMasterAddress()), known.getSlaveAddresses().stream());
-            case null, default -> Stream.empty();
+            default -> Stream.empty();
         };
     }
 
