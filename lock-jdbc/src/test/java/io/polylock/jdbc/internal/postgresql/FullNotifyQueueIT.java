@@ -38,6 +38,8 @@ class FullNotifyQueueIT {
             LockRequest revoked = fresh("revoked");
             idle.run(
                     "LISTEN " + NotificationListener.channel("idle"),
+                    // From PostgreSQL 19 on, only a listener on its channel keeps a notification in the queue.
+                    "LISTEN filler",
                     "SELECT pg_advisory_lock(" + SqlFragments.advisoryLock("'1 idle'") + ")");
             for (LockRequest each : new LockRequest[] {released, revoked}) {
                 assertThat(token(backend.tryAcquire(each))).isPositive();
