@@ -6,17 +6,14 @@ import io.polylock.LossCause;
 import io.polylock.ReleaseOutcome;
 import io.polylock.engine.internal.common.LockOptions;
 import io.polylock.engine.internal.common.Slot;
-import io.polylock.engine.internal.concurrent.Interrupts;
 import io.polylock.engine.internal.context.EngineContext;
 import io.polylock.engine.internal.event.EventPublisher;
 import io.polylock.engine.internal.lease.LeaseState.Phase;
 import io.polylock.engine.internal.request.RequestSender;
 import io.polylock.engine.internal.support.BestEffort;
 import io.polylock.engine.internal.support.FullHeap;
-import io.polylock.engine.internal.support.Futures;
 import io.polylock.spi.LockRequest;
 import io.polylock.spi.Ownership;
-import io.polylock.spi.ResendingClient;
 import java.lang.System.Logger.Level;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -26,11 +23,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
- * One lease of a manager. Changes the {@link LeaseState} after requests and timers, and reports each change to the
- * listeners, to the holder and to the manager. Thread-safe.
+ * One lease of a manager, from its grant to its release or loss. It records each answer of the store and each timer in the {@link
+ * LeaseState}, and then reports the change outside the monitor of that state. Thread-safe.
+ *
+ * <ol>
+ *   <li>After the grant, {@link #scheduleExpiry} sets a timer for the end of the validity.
+ *   <li>While the lease is held, {@link LeaseRenewer} calls {@link #renewed}, and {@link LeaseExtender} calls {@link #extended}.
+ *   <li>If the timer finds the lease expired, or a renewal does not find it in the store, {@link #reportLoss} tells the listeners,
+ *       the manager and the holder.
+ *   <li>When the holder is done, {@link #release} ends the lease, and a {@link StoreRelease} frees its lock.
+ * </ol>
  */
 public final class ActiveLease {
 
@@ -48,11 +52,11 @@ public final class ActiveLease {
     }
 
     private static final AtomicLong LAST_ID = new AtomicLong();
-    private static final int STEPS_BEFORE_ACTIONS = 2;
 
     static {
-        // The first run loads and links classes. In a full heap that would lose a notice, or leave LossCause unusable.
-        isolated(cause -> {}, LossCause.EXPIRED, "").run();
+        // The first loss action loads and links classes. If the heap were full then, the holder would not learn of the
+        // loss, or LossCause would stay unusable. So an empty action runs now.
+        isolated(_ -> {}, LossCause.EXPIRED, "").run();
     }
 
     private final long id = LAST_ID.incrementAndGet();
@@ -66,11 +70,14 @@ public final class ActiveLease {
     private final RequestPermit requestPermit;
     private final EngineContext context;
     private final boolean exclusive;
-    private final AtomicBoolean isOvertaken = new AtomicBoolean();
+
+    /** Set when the timer has been told that a step of the wall clock has ended the lease. */
+    private final AtomicBoolean isWallClockLossScheduled = new AtomicBoolean();
+
     private volatile LockRequest request;
     private volatile EventPublisher eventPublisher;
     private volatile Optional<WeakReference<Lease>> handle = Optional.empty();
-    private volatile boolean extensionSent;
+    private volatile boolean wasExtensionSent;
     private volatile Optional<Thread> holdingThread = Optional.empty();
 
     public ActiveLease(
@@ -129,7 +136,10 @@ public final class ActiveLease {
         eventPublisher = EventPublisher.NONE;
     }
 
-    /** The request that was granted, with the longest TTL that the store may have got since. An undo lasts for that TTL. */
+    /**
+     * Returns the request that was granted. If an extension has asked for a longer TTL since, the request has that TTL, because an
+     * undo must last as long as the store may keep the lock.
+     */
     public LockRequest request() {
         return request;
     }
@@ -159,11 +169,11 @@ public final class ActiveLease {
         return state;
     }
 
-    /** Starts the timer that reports the loss of the lease at the end of its validity. */
-    public void scheduleExpiry() {
-        state.setExpiryCheck(
-                () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
+    EngineContext context() {
+        return context;
     }
+
+    // While the lease is held
 
     /**
      * Returns the time for which the holder may rely on the lease. If a step of the wall clock has shortened it, a renewal starts. If
@@ -171,7 +181,7 @@ public final class ActiveLease {
      */
     Duration remaining() {
         Duration remaining = state.remaining();
-        if (remaining.isZero() && state.wasCutShort() && !isOvertaken.getAndSet(true)) {
+        if (remaining.isZero() && state.wasEndedByWallClock() && !isWallClockLossScheduled.getAndSet(true)) {
             scheduleExpiry();
         } else if (!remaining.isZero() && state.noticeClockStep()) {
             renewals.schedule(this);
@@ -179,31 +189,21 @@ public final class ActiveLease {
         return remaining;
     }
 
-    void loseIfExpired() {
-        report(state.loseIfExpired());
-    }
-
-    private void checkExpiry() {
-        loseIfExpired();
-        scheduleExpiry();
-    }
-
-    /** Must be called with the {@link RequestPermit}. */
+    /**
+     * Records an extension before its answer, because the store may apply it without answering. The caller has the {@link
+     * RequestPermit}.
+     */
     void extensionSent(LockRequest extension) {
-        extensionSent = true;
+        wasExtensionSent = true;
         request = extension.ttl().compareTo(request.ttl()) > 0 ? extension : request;
     }
 
     /** Continues with other options after the store has renewed the lock for their TTL. */
     void extended(LockOptions options, Validity validity) {
-        state.restart(options, validity.startNanos());
+        state.switchOptions(options, validity.startNanos());
         if (renewed(validity)) {
             scheduleExpiry();
         }
-    }
-
-    EngineContext context() {
-        return context;
     }
 
     /**
@@ -213,13 +213,13 @@ public final class ActiveLease {
     boolean renewed(Validity validity) {
         context.warnings().answered();
         LeaseState.Renewal renewal = state.renewed(validity);
-        if (renewal.phase() == Phase.LOST) {
-            loseIfExpired();
-        }
         if (renewal.phase() == Phase.HELD) {
             eventPublisher.renewed(slot.lockName(), renewal.marginNanos(), renewal.ttl(), id);
-        } else if (renewal.phase() == Phase.LOST && !state.mayStillBeUsed()) {
-            releaseLostLock();
+        } else if (renewal.phase() == Phase.LOST) {
+            loseIfExpired(); // The timer may not have reported the loss yet.
+            if (!state.holderMayStillWork()) {
+                releaseLostLock();
+            }
         }
         return renewal.phase() != Phase.LOST;
     }
@@ -237,73 +237,96 @@ public final class ActiveLease {
         }
     }
 
+    // Loss
+
+    /** Starts the timer that reports the loss of the lease at the end of its validity. */
+    public void scheduleExpiry() {
+        state.setExpiryCheck(
+                () -> context.sharedTimer().after(Duration.ofNanos(state.remainingNanos()), this::checkExpiry));
+    }
+
+    /** Runs on the timer. If a renewal has moved the end of the validity meanwhile, the timer is set for the new end. */
+    private void checkExpiry() {
+        loseIfExpired();
+        scheduleExpiry();
+    }
+
+    void loseIfExpired() {
+        reportLoss(state.loseIfExpired());
+    }
+
     /** Ends the lease, because a renewal did not find it in the store. */
     void notFound(Ownership found) {
-        report(state.loseAsNotFound(found));
+        reportLoss(state.loseAsNotFound(found));
     }
 
     public void lose(LossCause cause) {
-        report(state.lose(cause));
+        reportLoss(state.lose(cause));
     }
 
     /**
-     * Reports a loss in steps. The state returns each loss only once, so after an {@link OutOfMemoryError} the failed step is repeated
-     * and no step is skipped.
+     * Reports a loss to the listeners, the manager, the holder and the log, in this order. The state returns each loss only once. So
+     * if the heap is full, this method waits and continues with the step that has failed. It keeps its progress in local variables,
+     * because a lambda for each step would need memory itself.
      */
-    private void report(Optional<LeaseState.Loss> loss) {
-        for (int step = 0; loss.isPresent() && step <= loss.get().actions().size() + STEPS_BEFORE_ACTIONS; ) {
+    private void reportLoss(Optional<LeaseState.Loss> newLoss) {
+        if (newLoss.isEmpty()) {
+            return;
+        }
+        LeaseState.Loss loss = newLoss.get();
+        boolean isEventPublished = false;
+        boolean isManagerTold = false;
+        int startedActions = 0;
+        while (true) {
             try {
-                reportStep(loss.get(), step);
-                step++;
+                if (!isEventPublished) {
+                    // A closing manager ends the threads of its listeners after its last lease, so the event is first.
+                    eventPublisher.lost(slot.lockName(), loss.cause(), loss.heldNanos(), id);
+                    isEventPublished = true;
+                }
+                if (!isManagerTold) {
+                    releaser.leaseEnded(this);
+                    isManagerTold = true;
+                }
+                while (startedActions < loss.actions().size()) {
+                    startLossAction(loss.actions().get(startedActions), loss.cause());
+                    startedActions++;
+                }
+                warnOfLoss(loss.cause());
+                return;
             } catch (VirtualMachineError e) {
                 FullHeap.pauseOrThrow(e);
             }
         }
     }
 
-    private void reportStep(LeaseState.Loss loss, int step) {
-        LossCause cause = loss.cause();
-        if (step == 0) {
-            // The event comes first, because a closing manager ends the threads of its listeners after the last lease.
-            eventPublisher.lost(slot.lockName(), cause, loss.heldNanos(), id);
-        } else if (step == 1) {
-            releaser.leaseEnded(this);
-        } else if (step < loss.actions().size() + STEPS_BEFORE_ACTIONS) {
-            runLossAction(loss.actions().get(step - STEPS_BEFORE_ACTIONS), cause);
-        } else {
-            String detail =
-                    cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
-            context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
-        }
+    private void warnOfLoss(LossCause cause) {
+        String detail = cause == LossCause.CLOSED ? " (its manager or leadership was closed before its release)" : "";
+        context.warnings().warn(cause, "the lease on lock '" + slot.lockName() + "' is lost: " + cause + detail);
     }
 
+    /** Registers a loss action. If the lease is lost already, the action starts at once. */
     void onLost(Consumer<? super LossCause> action) {
-        state.addLossAction(action).ifPresent(cause -> runLossAction(action, cause));
+        state.addLossAction(action).ifPresent(cause -> startLossAction(action, cause));
     }
 
-    private void runLossAction(Consumer<? super LossCause> action, LossCause cause) {
+    private void startLossAction(Consumer<? super LossCause> action, LossCause cause) {
         context.callbackPool()
                 .execute(isolated(action, cause, "a loss action of lock '" + slot.lockName() + "' failed"));
     }
 
+    /** Wraps an action of the application, so that its failure is only logged. */
     private static Runnable isolated(Consumer<? super LossCause> action, LossCause cause, String failure) {
         Runnable step = () -> action.accept(cause);
         return () -> BestEffort.isolate(Level.WARNING, failure, step);
     }
 
+    // Release
+
+    /** Ends the lease for its holder. If it has expired unnoticed, it counts as lost instead. */
     void end() {
         loseIfExpired();
         state.end();
-    }
-
-    /**
-     * Plans the release for the end of the minimum hold. If that is more than a TTL away, the lock already expires in the store at
-     * that time, so no timer is needed. An extension may have moved the expiry, and therefore always needs one.
-     */
-    private void releaseAfterMinHold(Duration delay) {
-        if (extensionSent || delay.compareTo(state.ttl()) <= 0) {
-            releaser.releaseLater(this, delay);
-        }
     }
 
     /** Releases the lease. The lock stays taken until its minimum hold is over. */
@@ -313,69 +336,32 @@ public final class ActiveLease {
         return releaseNow(sender);
     }
 
+    /**
+     * Plans the release for the end of the minimum hold. If that end is more than a TTL away, the last request had the rest of the
+     * hold as its TTL, so the lock expires in time without a release. That does not hold after an extension, which may have moved
+     * the expiry.
+     */
+    private void releaseAfterMinHold(Duration delay) {
+        if (wasExtensionSent || delay.compareTo(state.ttl()) <= 0) {
+            releaser.releaseLater(this, delay);
+        }
+    }
+
     /** Releases the lease without regard to its minimum hold. */
     CompletableFuture<ReleaseOutcome> releaseNow(RequestSender sender) {
         end();
-        return unlessKnown(() -> releaseInStore(sender)).thenApply(outcome -> {
+        return new StoreRelease(this, releaser, sender).start().thenApply(outcome -> {
             publishReleased(outcome);
             releaser.leaseEnded(this);
             return outcome;
         });
     }
 
-    private CompletableFuture<ReleaseOutcome> unlessKnown(Supplier<CompletableFuture<ReleaseOutcome>> release) {
-        return state.knownOutcome().map(CompletableFuture::completedFuture).orElseGet(release);
-    }
-
     /** Publishes the event about a release, once for each outcome. */
     public void publishReleased(ReleaseOutcome outcome) {
-        if (state.startPublishing(outcome)) {
+        if (state.markPublished(outcome)) {
             eventPublisher.released(slot.lockName(), outcome, state.heldNanos(), id);
         }
-    }
-
-    private CompletableFuture<ReleaseOutcome> releaseInStore(RequestSender sender) {
-        if (requestPermit.tryTake()) {
-            return releaseWithPermit(sender);
-        }
-        return sender.call(slot, () -> requestPermit.take(context.answerWithin()))
-                .thenCompose(hasPermit -> hasPermit
-                        ? releaseWithPermit(sender)
-                        : CompletableFuture.completedFuture(releaseInBackground()));
-    }
-
-    private CompletableFuture<ReleaseOutcome> releaseWithPermit(RequestSender sender) {
-        return Futures.started(() -> unlessKnown(() -> sendRelease(sender)))
-                .whenComplete((outcome, failure) -> requestPermit.giveBack());
-    }
-
-    private CompletableFuture<ReleaseOutcome> sendRelease(RequestSender sender) {
-        boolean isValid = state.lossCause().isEmpty() && state.remainingNanos() > 0;
-        // A client that sends a request twice may report the second release, which does not find the lease.
-        boolean mayBeSecondAnswer =
-                isValid && context.feature(ResendingClient.class).isPresent();
-        return Futures.started(() ->
-                        Interrupts.defer(() -> releaser.release(this, sender)).orElseThrow())
-                .handle((found, failure) -> {
-                    if (failure != null) {
-                        return releaseFailed(failure);
-                    }
-                    if (found != Ownership.HELD && mayBeSecondAnswer) {
-                        return state.releaseUnknown().orElse(ReleaseOutcome.UNKNOWN);
-                    }
-                    context.warnings().answered();
-                    return state.releaseAnswered(found);
-                });
-    }
-
-    private ReleaseOutcome releaseFailed(Throwable failure) {
-        ReleaseOutcome outcome = releaseInBackground();
-        context.warnings()
-                .failed(
-                        "release",
-                        "releasing lock '" + slot.lockName() + "' got no answer; it is repeated in the background",
-                        failure);
-        return outcome;
     }
 
     /**
@@ -384,13 +370,5 @@ public final class ActiveLease {
      */
     public boolean canBeHandedOver() {
         return state.phase() == Phase.ENDED && state.releaseOutcome().isEmpty();
-    }
-
-    private ReleaseOutcome releaseInBackground() {
-        Optional<ReleaseOutcome> known = state.releaseUnknown();
-        if (known.isEmpty()) {
-            context.undoQueue().addGrant(slot, request);
-        }
-        return known.orElse(ReleaseOutcome.UNKNOWN);
     }
 }

@@ -64,13 +64,13 @@ public final class LeaseExtender {
         ActiveLease active = handle.activeLease();
         try {
             active.state()
-                    .optionsToCover(nested)
+                    .optionsForNestedCall(nested)
                     .filter(options -> handle.isHeld())
                     .ifPresent(options -> {
                         if (options.ttl().compareTo(nested.ttl()) > 0) {
                             // The lease outlasts the nested TTL and only lacks renewal, so the call need not wait for
                             // the store.
-                            active.state().restart(options, context.nanoTime());
+                            active.state().switchOptions(options, context.nanoTime());
                             renewalScheduler.schedule(active);
                         } else {
                             renew(active, options, remaining -> Long.MAX_VALUE);
