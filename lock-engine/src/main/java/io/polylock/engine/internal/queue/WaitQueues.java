@@ -19,21 +19,29 @@ import io.polylock.spi.ReleaseSignals.Subscription;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The queues of one manager, one for each lock that a call waits for, and the leases that it holds. Thread-safe: one monitor guards
- * all queues and waiters. Requests and wake-ups run outside it, because they may block or call back.
+ * Lets the calls of one manager wait for locks, in one {@link WaitQueue} for each lock. Three parties report to it:
  *
- * <p>A queue is removed together with its last waiter. While managers take turns, it stays for a moment after a grant and after a
+ * <ul>
+ *   <li>A waiting call begins with {@link #join}. It then carries out each {@link #nextStep}, and reports the answers of the store
+ *       by {@link #attemptEnded}. If it gives up, it calls {@link #leave}.
+ *   <li>A lease of this manager reports {@link #leaseStarted} and {@link #leaseEnded}. Its release first tries {@link
+ *       #startHandover}, to pass the lock directly to the next waiter.
+ *   <li>The subscription of a queue reports {@link #subscribed}, and then each release in the store by {@link #signalled}.
+ * </ul>
+ *
+ * <p>A queue is normally removed with its last waiter. While managers take turns, it stays for a moment after a grant and after a
  * release. The next call then waits for its turn with the same subscription, instead of overtaking the manager that the store has
  * signalled.
+ *
+ * <p>Thread-safe: one monitor guards all queues and waiters. Waking a waiter and closing a subscription may block or call back, so
+ * they are collected as {@link Effects} and run outside the monitor.
  */
 public final class WaitQueues {
 
@@ -51,12 +59,8 @@ public final class WaitQueues {
     @GuardedBy("this")
     private final Map<LockName, WaitQueue> queues = new HashMap<>();
 
-    /** The exclusive leases of this manager. Its read leases are kept apart, because a writer waits for them as for another manager. */
     @GuardedBy("this")
-    private final Map<LockName, ActiveLease> ownLeases = new HashMap<>();
-
-    @GuardedBy("this")
-    private final Map<LockName, Set<ActiveLease>> ownReaders = new HashMap<>();
+    private final OwnLeases ownLeases = new OwnLeases();
 
     /** The consequences of a change of a queue, which must run outside the monitor. */
     private record Effects(List<Waiter> toWake, Optional<Subscription> unusedSubscription) {
@@ -67,9 +71,22 @@ public final class WaitQueues {
             return new Effects(Stream.concat(first.stream(), admitted.stream()).toList(), Optional.empty());
         }
 
+        static Effects wakeFirstOf(WaitQueue queue) {
+            return wake(queue.first(), List.of());
+        }
+
+        static Effects closeSubscription(Optional<Subscription> unused) {
+            return new Effects(List.of(), unused);
+        }
+
         void run() {
             toWake.forEach(Waiter::wakeUp);
-            unusedSubscription.ifPresent(WaitQueues::close);
+            unusedSubscription.ifPresent(Effects::close);
+        }
+
+        /** The calling thread may just have got a lease, and must not fail. So a failure is only logged. */
+        private static void close(Subscription subscription) {
+            BestEffort.isolate(Level.DEBUG, "closing a subscription failed", subscription::close);
         }
     }
 
@@ -82,42 +99,27 @@ public final class WaitQueues {
                 new RecentValues<>(clock, engineSettings.handovers().shortPausePeriod());
     }
 
+    // Waiting calls
+
     /** Adds a waiter to the queue of its lock, unless it has given up already. */
     public synchronized void join(Waiter waiter) {
-        if (waiter.state != State.LEFT) {
-            WaitQueue queue = queues.computeIfAbsent(waiter.name(), this::newQueue);
-            if (queue.isEmpty() && !ownLeases.containsKey(waiter.name())) {
-                queue.startWith(waiter, now());
-            }
-            queue.add(waiter, now());
-            if (waiter.slot().isRead()) {
-                // Earlier readers were admitted as soon as possible, so this can admit only the new waiter. That runs
-                // next, and needs no wake-up.
-                var _ = admitReaders(queue);
-            }
+        if (waiter.state == State.LEFT) {
+            return;
+        }
+        WaitQueue queue = queues.computeIfAbsent(waiter.name(), this::newQueue);
+        if (queue.isEmpty() && !ownLeases.hasWriter(waiter.name())) {
+            queue.planFirstRequest(waiter, now());
+        }
+        queue.add(waiter, now());
+        if (waiter.slot().isRead()) {
+            // Earlier readers were admitted as soon as possible, so only the new waiter can be admitted now. It asks
+            // for
+            // its next step anyway, and needs no wake-up.
+            var _ = admitReaders(queue);
         }
     }
 
-    private synchronized List<Waiter> admitReaders(WaitQueue queue) {
-        return queue.admitReaders(ownReaders.getOrDefault(queue.name, Set.of()).size());
-    }
-
-    private synchronized WaitQueue newQueue(LockName name) {
-        WaitQueue queue = new WaitQueue(name, engineSettings, overtime, new Turns(name, silentManagers), clock);
-        markHeldByThisManager(queue);
-        return queue;
-    }
-
-    /**
-     * Tells the queue that this manager holds the lock, if it still does. After a lease has ended, the queue would wait in vain for
-     * its end.
-     */
-    private synchronized void markHeldByThisManager(WaitQueue queue) {
-        if (ownLeases.containsKey(queue.name)) {
-            queue.heldByThisManager(now());
-        }
-    }
-
+    /** Tells a waiter what to do now. A waiter that has left its queue is told to time out. */
     public synchronized WaitStep nextStep(Waiter waiter) {
         if (waiter.state == State.HANDED_OVER) {
             return new WaitStep.TakeLease(takeLease(waiter));
@@ -125,7 +127,10 @@ public final class WaitQueues {
         return queueOf(waiter).map(queue -> queue.nextStep(waiter, now())).orElseGet(WaitStep.TimeOut::new);
     }
 
-    /** Forgets the lease, because a reference from here would keep it renewed after the application has lost it. */
+    /**
+     * Takes a handed-over lease out of its waiter. If the waiter kept a reference, the lease would be renewed even after the
+     * application has dropped it.
+     */
     private static LeaseHandle takeLease(Waiter waiter) {
         LeaseHandle lease = waiter.handedOver.orElseThrow();
         waiter.handedOver = Optional.empty();
@@ -138,7 +143,7 @@ public final class WaitQueues {
         Effects effects = Effects.NONE;
         synchronized (this) {
             if (result instanceof AttemptResult.Acquired) {
-                effects = removeGranted(waiter);
+                effects = removeGrantedWaiter(waiter);
                 waiter.state = State.LEFT;
             } else {
                 queueOf(waiter)
@@ -156,12 +161,19 @@ public final class WaitQueues {
                 .orElse(Duration.ZERO);
     }
 
-    private synchronized Effects removeGranted(Waiter waiter) {
-        queueOf(waiter).ifPresent(queue -> {
-            queue.granted(waiter, now());
-            markHeldByThisManager(queue);
-        });
-        return remove(waiter, queue -> isHeldByThisManager(queue.name) && queue.pauses.takesTurns());
+    /** Lets the queue of a waiter ask at once if its lock may be free. */
+    public void askAgain(Waiter waiter) {
+        Optional<Waiter> first;
+        synchronized (this) {
+            queueOf(waiter).ifPresent(queue -> queue.headSchedule.askAgain(now()));
+            first = queueOf(waiter).flatMap(WaitQueue::first);
+        }
+        first.ifPresent(Waiter::wakeUp);
+    }
+
+    /** Reports the holder that {@link WaitStep.Inspect} has read, for the message of a timeout. */
+    public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {
+        queue.timeoutReason.inspected(holder, obstacle);
     }
 
     /** Ends a wait. Returns a lease that was handed over in the meantime, which the caller must release. */
@@ -171,56 +183,102 @@ public final class WaitQueues {
             if (waiter.state == State.HANDED_OVER) {
                 return Optional.of(takeLease(waiter));
             }
-            queueOf(waiter).ifPresent(queue -> queue.givesUp(waiter, now()));
-            effects = remove(waiter, emptyQueue -> false);
+            queueOf(waiter).ifPresent(queue -> queue.waiterGivesUp(waiter, now()));
+            effects = removeWaiter(waiter, _ -> false);
             waiter.state = State.LEFT;
         }
         effects.run();
         return Optional.empty();
     }
 
-    private synchronized Effects remove(Waiter waiter, Predicate<WaitQueue> staysEmpty) {
-        Optional<WaitQueue> queue = queueOf(waiter);
-        if (queue.isEmpty()) {
+    private synchronized Effects removeGrantedWaiter(Waiter waiter) {
+        queueOf(waiter).ifPresent(queue -> {
+            queue.granted(waiter, now());
+            markHeldByThisManager(queue);
+        });
+        return removeWaiter(waiter, this::isInOwnTurn);
+    }
+
+    /** Returns whether managers take turns on the lock, and this one holds it. */
+    private synchronized boolean isInOwnTurn(WaitQueue queue) {
+        return ownLeases.hasWriter(queue.name) && queue.pauses.takesTurns();
+    }
+
+    /**
+     * Removes a waiter, and wakes those that may ask now.
+     *
+     * @param keepsEmptyQueue decides whether the queue stays for a moment if this was its last waiter
+     */
+    private synchronized Effects removeWaiter(Waiter waiter, Predicate<WaitQueue> keepsEmptyQueue) {
+        Optional<WaitQueue> found = queueOf(waiter);
+        if (found.isEmpty()) {
             return Effects.NONE;
         }
-        Optional<Waiter> newFirst = queue.get().remove(waiter, now());
-        if (!queue.get().isEmpty()) {
-            return Effects.wake(newFirst, admitReaders(queue.get()));
+        WaitQueue queue = found.get();
+        Optional<Waiter> newFirst = queue.remove(waiter, now());
+        if (!queue.isEmpty()) {
+            return Effects.wake(newFirst, admitReaders(queue));
         }
-        return staysEmpty.test(queue.get()) ? removeLater(queue.get()) : removeNow(queue.get());
+        return keepsEmptyQueue.test(queue) ? removeQueueLater(queue) : removeQueueNow(queue);
     }
 
-    private synchronized Effects removeNow(WaitQueue empty) {
-        empty.planRemoval(Optional.empty());
-        return queues.remove(empty.name, empty) ? new Effects(List.of(), empty.subscription()) : Effects.NONE;
+    private synchronized List<Waiter> admitReaders(WaitQueue queue) {
+        return queue.admitReaders(ownLeases.readerCount(queue.name));
     }
 
-    private Effects removeLater(WaitQueue empty) {
-        try {
-            empty.planRemoval(
-                    Optional.of(timer.after(empty.headSchedule.timeToStayEmpty(), () -> removeIfEmpty(empty))));
-            return Effects.NONE;
-        } catch (RuntimeException | Error noTimer) {
-            return removeNow(empty);
-        }
+    // Timeouts
+
+    /** Returns whether the wait can end at its deadline, because no acquire request or hand-over for the waiter is in flight. */
+    public synchronized boolean mayTimeOut(Waiter waiter) {
+        return queueOf(waiter)
+                .filter(queue -> !queue.isAsking(waiter) && !waiter.awaitsHandover(now()))
+                .isPresent();
     }
 
-    private void removeIfEmpty(WaitQueue queue) {
-        Effects effects;
-        synchronized (this) {
-            effects = queue.isEmpty() ? removeNow(queue) : Effects.NONE;
-        }
-        effects.run();
+    /** Creates the exception for a waiter whose time is over. */
+    public RuntimeException timeoutException(Waiter waiter) {
+        return timeoutException(waiter, waiter.timeOfCall(now()));
     }
 
-    /** Removes the queues without waiters, because a closed manager has no timer for that. */
-    public void removeEmptyQueues() {
-        List<WaitQueue> all;
-        synchronized (this) {
-            all = List.copyOf(queues.values());
+    /** Creates the exception with a given time of waiting. A call for a permit needs that, because other waiters queue on its behalf. */
+    public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
+        Optional<ActiveLease> ownLease = ownLeases.writer(waiter.name());
+        if (ownLease.isPresent()) {
+            return timeoutBehindOwnLease(waiter, waited, ownLease.get());
         }
-        all.forEach(this::removeIfEmpty);
+        String name = waiter.slot().lockName().value();
+        return queueOf(waiter)
+                .map(queue -> queue.timeoutException(waiter, waited))
+                .orElseGet(() -> new LockTimeoutException(name, waited, Optional.empty(), Optional.empty()));
+    }
+
+    private synchronized RuntimeException timeoutBehindOwnLease(Waiter waiter, Duration waited, ActiveLease ownLease) {
+        String name = waiter.slot().lockName().value();
+        String label = ownLease.request().label();
+        Duration remaining = ownLease.state().remaining();
+        // A lease that has only just ended is still being released. That is normal, so the message does not suggest a
+        // stuck release.
+        LockTimeoutException timeout = ownLease.state().hasEndedWithin(overtime.longestNanos())
+                ? new LockTimeoutException(name, waited, Optional.empty(), Optional.of(label))
+                : LockTimeoutException.ofOwnLock(name, waited, remaining, label);
+        long grantsAhead =
+                queueOf(waiter).map(queue -> queue.grantsAhead(waiter)).orElse(0L);
+        return TimeoutReason.afterOwnCalls(timeout, grantsAhead);
+    }
+
+    // Leases of this manager
+
+    public synchronized void leaseStarted(ActiveLease lease) {
+        ownLeases.add(lease);
+    }
+
+    public synchronized boolean isHeldByThisManager(LockName name) {
+        return ownLeases.hasWriter(name);
+    }
+
+    /** Returns true if no call of this manager holds the lock or waits for it. */
+    public synchronized boolean isUnused(LockName name) {
+        return !ownLeases.hasWriter(name) && !queues.containsKey(name);
     }
 
     /**
@@ -243,7 +301,7 @@ public final class WaitQueues {
             if (waiter.state != State.HANDOVER_PENDING) {
                 return false;
             }
-            effects = removeGranted(waiter);
+            effects = removeGrantedWaiter(waiter);
             waiter.handedOver = Optional.of(lease);
             waiter.state = State.HANDED_OVER;
         }
@@ -262,39 +320,21 @@ public final class WaitQueues {
         waiter.wakeUp(); // Earlier wake-ups had no effect, because the hand-over was pending.
     }
 
-    public synchronized boolean isHeldByThisManager(LockName name) {
-        return ownLeases.containsKey(name);
+    /**
+     * Reports that a lease of this manager was released or lost. The first waiter then asks for the lock, or waits for its turn.
+     *
+     * @param leftToOthers the time that another manager needs to ask, if the store has reported that one waits
+     */
+    public void leaseEnded(ActiveLease lease, Optional<Duration> leftToOthers) {
+        Effects effects = lease.slot().isRead()
+                ? readerEnded(lease)
+                : writerEnded(lease, lease.state().releaseOutcome(), leftToOthers);
+        effects.run();
     }
 
-    /** Returns true if no call of this manager holds the lock or waits for it. */
-    public synchronized boolean isUnused(LockName name) {
-        return !ownLeases.containsKey(name) && !queues.containsKey(name);
-    }
-
-    /** Lets the queue of a waiter ask at once if its lock may be free. */
-    public void askAgain(Waiter waiter) {
-        Optional<Waiter> first;
-        synchronized (this) {
-            queueOf(waiter).ifPresent(queue -> queue.headSchedule.askAgain(now()));
-            first = queueOf(waiter).flatMap(WaitQueue::first);
-        }
-        first.ifPresent(Waiter::wakeUp);
-    }
-
-    public synchronized void leaseStarted(ActiveLease lease) {
-        if (lease.slot().isRead()) {
-            ownReaders
-                    .computeIfAbsent(lease.request().name(), _ -> new HashSet<>(2))
-                    .add(lease);
-        } else {
-            ownLeases.put(lease.request().name(), lease);
-        }
-    }
-
-    private synchronized Effects readerEnded(LockName name, ActiveLease lease) {
-        ownReaders.computeIfPresent(
-                name, (lock, readers) -> readers.remove(lease) && readers.isEmpty() ? null : readers);
-        WaitQueue queue = queues.get(name);
+    private synchronized Effects readerEnded(ActiveLease lease) {
+        ownLeases.removeReader(lease);
+        WaitQueue queue = queues.get(lease.request().name());
         if (queue == null) {
             return Effects.NONE;
         }
@@ -302,71 +342,60 @@ public final class WaitQueues {
         return Effects.wake(queue.first(), admitReaders(queue));
     }
 
-    /**
-     * Lets the first waiter ask for the lock or wait for its turn, unless another lease of this manager holds it.
-     *
-     * @param leftToOthers the time that another manager needs to ask, if the store has reported that one waits
-     */
-    public void leaseEnded(ActiveLease lease, Optional<Duration> leftToOthers) {
+    private synchronized Effects writerEnded(
+            ActiveLease lease, Optional<ReleaseOutcome> outcome, Optional<Duration> leftToOthers) {
+        if (!ownLeases.removeWriter(lease)) {
+            return Effects.NONE;
+        }
         LockName name = lease.request().name();
-        if (lease.slot().isRead()) {
-            readerEnded(name, lease).run();
-            return;
+        if (leftToOthers.isPresent()) {
+            // Another manager waits. Even without waiters a queue is needed, so that the next call does not overtake
+            // it.
+            WaitQueue queue = queues.computeIfAbsent(name, this::newQueue);
+            queue.leftToOthers(lease.handoverSeries(), leftToOthers.get(), now());
+            return queue.isEmpty() ? removeQueueLater(queue) : Effects.wakeFirstOf(queue);
         }
-        Optional<ReleaseOutcome> outcome = lease.state().releaseOutcome();
-        Effects effects = Effects.NONE;
-        synchronized (this) {
-            if (ownLeases.remove(name, lease) && (leftToOthers.isPresent() || queues.containsKey(name))) {
-                WaitQueue queue = queues.computeIfAbsent(name, this::newQueue);
-                leftToOthers.ifPresentOrElse(
-                        time -> queue.leftToOthers(lease.handoverSeries(), time, now()),
-                        () -> queue.leaseEnded(lease.handoverSeries(), outcome, now()));
-                if (!queue.isEmpty()) {
-                    effects = Effects.wake(queue.first(), List.of());
-                } else {
-                    effects = leftToOthers.isPresent() ? removeLater(queue) : removeNow(queue);
-                }
-            }
+        WaitQueue queue = queues.get(name);
+        if (queue == null) {
+            return Effects.NONE;
         }
-        effects.run();
+        queue.leaseEnded(lease.handoverSeries(), outcome, now());
+        return queue.isEmpty() ? removeQueueNow(queue) : Effects.wakeFirstOf(queue);
     }
+
+    // Release signals
 
     /** Reports a release signal, or that signals may have been missed. */
     void signalled(WaitQueue queue) {
-        Effects effects;
-        synchronized (this) {
-            if (!exists(queue)) {
-                return;
-            }
-            boolean isHeld = ownLeases.containsKey(queue.name);
-            if (isHeld) {
-                queue.pauses.signalledWhileHeldByThisManager(now());
-            } else {
-                queue.pauses.signalled(now());
-            }
-            queue.timeoutReason.released();
-            // This runs on a thread of the backend, which must not close the subscription. So the timer removes the
-            // queue.
-            boolean isUnused = queue.isEmpty()
-                    && !isHeld
-                    && queue.headSchedule.timeToStayEmpty().isZero();
-            effects = isUnused ? removeLater(queue) : Effects.wake(queue.first(), List.of());
-        }
-        effects.run();
+        recordSignal(queue).run();
     }
 
-    /** Returns whether a queue has not been removed. */
-    synchronized boolean exists(WaitQueue queue) {
-        return queue.equals(queues.get(queue.name));
+    private synchronized Effects recordSignal(WaitQueue queue) {
+        if (!exists(queue)) {
+            return Effects.NONE;
+        }
+        boolean isHeld = ownLeases.hasWriter(queue.name);
+        if (isHeld) {
+            queue.pauses.signalledWhileHeldByThisManager(now());
+        } else {
+            queue.pauses.signalled(now());
+        }
+        queue.timeoutReason.released();
+        boolean isUnused = queue.isEmpty()
+                && !isHeld
+                && queue.headSchedule.timeToStayEmpty().isZero();
+        // Signals arrive on a thread of the backend, which must not close the subscription. So the timer removes an
+        // unused queue.
+        return isUnused ? removeQueueLater(queue) : Effects.wakeFirstOf(queue);
     }
 
     /** Reports a confirmed subscription. Closes it if its queue does not exist any more. */
     void subscribed(WaitQueue queue, Subscription subscription) {
-        Effects effects = new Effects(List.of(), Optional.of(subscription));
+        Effects effects = Effects.closeSubscription(Optional.of(subscription));
         synchronized (this) {
             if (exists(queue)) {
                 queue.subscribed(subscription, now());
-                effects = Effects.wake(queue.first(), List.of());
+                effects = Effects.wakeFirstOf(queue);
             }
         }
         effects.run();
@@ -376,41 +405,59 @@ public final class WaitQueues {
         queue.subscriptionState.ended(why);
     }
 
-    public synchronized void inspected(WaitQueue queue, Holder holder, AttemptResult.Obstacle obstacle) {
-        queue.timeoutReason.inspected(holder, obstacle);
+    // Creating and removing queues
+
+    private synchronized WaitQueue newQueue(LockName name) {
+        WaitQueue queue = new WaitQueue(name, engineSettings, overtime, new Turns(name, silentManagers), clock);
+        markHeldByThisManager(queue);
+        return queue;
     }
 
-    /** Creates the exception for a waiter whose time is over. */
-    public RuntimeException timeoutException(Waiter waiter) {
-        return timeoutException(waiter, waiter.timeOfCall(now()));
-    }
-
-    /** Creates the exception with a given time of waiting. A call for a permit needs that, because other waiters queue on its behalf. */
-    public synchronized RuntimeException timeoutException(Waiter waiter, Duration waited) {
-        String name = waiter.slot().lockName().value();
-        ActiveLease ownLease = ownLeases.get(waiter.name());
-        if (ownLease != null) {
-            String label = ownLease.request().label();
-            Duration remaining = ownLease.state().remaining();
-            // A lease that has only just ended is still being released. That is normal, so the message does not
-            // suggest a stuck release.
-            LockTimeoutException timeout = ownLease.state().hasEndedWithin(overtime.longestNanos())
-                    ? new LockTimeoutException(name, waited, Optional.empty(), Optional.of(label))
-                    : LockTimeoutException.ofOwnLock(name, waited, remaining, label);
-            long grantsAhead =
-                    queueOf(waiter).map(queue -> queue.grantsAhead(waiter)).orElse(0L);
-            return TimeoutReason.afterOwnCalls(timeout, grantsAhead);
+    /**
+     * If this manager holds the lock, tells the queue to wait for the end of that lease. A lease can be over before its grant is
+     * reported here, and the queue would then wait for an end that has passed.
+     */
+    private synchronized void markHeldByThisManager(WaitQueue queue) {
+        if (ownLeases.hasWriter(queue.name)) {
+            queue.heldByThisManager(now());
         }
-        return queueOf(waiter)
-                .map(queue -> queue.timeoutException(waiter, waited))
-                .orElseGet(() -> new LockTimeoutException(name, waited, Optional.empty(), Optional.empty()));
     }
 
-    /** Returns whether the wait can end at its deadline, because no acquire request or hand-over for the waiter is in flight. */
-    public synchronized boolean mayTimeOut(Waiter waiter) {
-        return queueOf(waiter)
-                .filter(queue -> !queue.isAsking(waiter) && !WaitQueue.awaitsHandover(waiter, now()))
-                .isPresent();
+    /** Returns whether a queue has not been removed. */
+    synchronized boolean exists(WaitQueue queue) {
+        return queue.equals(queues.get(queue.name));
+    }
+
+    private synchronized Effects removeQueueNow(WaitQueue empty) {
+        empty.cancelRemoval();
+        return queues.remove(empty.name, empty) ? Effects.closeSubscription(empty.subscription()) : Effects.NONE;
+    }
+
+    /** Lets the timer remove an empty queue, unless a call joins it before. If no timer can be set, the queue is removed now. */
+    private Effects removeQueueLater(WaitQueue empty) {
+        try {
+            empty.planRemoval(timer.after(empty.headSchedule.timeToStayEmpty(), () -> removeQueueIfEmpty(empty)));
+            return Effects.NONE;
+        } catch (RuntimeException | Error noTimer) {
+            return removeQueueNow(empty);
+        }
+    }
+
+    private void removeQueueIfEmpty(WaitQueue queue) {
+        Effects effects;
+        synchronized (this) {
+            effects = queue.isEmpty() ? removeQueueNow(queue) : Effects.NONE;
+        }
+        effects.run();
+    }
+
+    /** Removes the queues without waiters, because a closed manager has no timer for that. */
+    public void removeEmptyQueues() {
+        List<WaitQueue> all;
+        synchronized (this) {
+            all = List.copyOf(queues.values());
+        }
+        all.forEach(this::removeQueueIfEmpty);
     }
 
     /** The number of locks that calls wait for. For tests. */
@@ -421,11 +468,6 @@ public final class WaitQueues {
     private synchronized Optional<WaitQueue> queueOf(Waiter waiter) {
         boolean isQueued = waiter.state == State.QUEUED || waiter.state == State.HANDOVER_PENDING;
         return isQueued ? Optional.ofNullable(queues.get(waiter.name())) : Optional.empty();
-    }
-
-    /** Logs a failure instead of throwing it, because it must not make a call fail that has a lease. */
-    private static void close(Subscription subscription) {
-        BestEffort.isolate(Level.DEBUG, "closing a subscription failed", subscription::close);
     }
 
     private long now() {

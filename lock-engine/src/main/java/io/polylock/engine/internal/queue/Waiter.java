@@ -182,8 +182,13 @@ public final class Waiter {
         return remainingNanos(nowNanos) + overtimeNanos;
     }
 
+    /** Returns whether a hand-over to this waiter is in flight, and the call still has time for its answer. */
+    boolean awaitsHandover(long nowNanos) {
+        return state == State.HANDOVER_PENDING && nanosForAnswer(nowNanos) > 0;
+    }
+
     /** A request or hand-over for this call starts now. If the deadline is near, the call gets overtime to wait for the answer. */
-    void allow(Overtime overtime, long nowNanos) {
+    void grantOvertime(Overtime overtime, long nowNanos) {
         overtimeNanos = overtime.nanosAfterDeadline(waitNanos, remainingNanos(nowNanos));
     }
 
