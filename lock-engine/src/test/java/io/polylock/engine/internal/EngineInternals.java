@@ -16,7 +16,8 @@ import java.util.Map;
 public final class EngineInternals {
 
     private static final Field CONTEXT = field(Engine.class, "context");
-    private static final Field UNDOS = field(UndoQueue.class, "entries");
+    private static final Field RUNNING_UNDOS = field(UndoQueue.class, "running");
+    private static final Field UNDOS = field(RUNNING_UNDOS.getType(), "byOwner");
     private static final Field QUEUES = field(Engine.class, "waitQueues");
     private static final Field RENEWALS = field(Engine.class, "renewals");
     private static final Field ENGINE = field(DefaultLockManager.class, "engine");
@@ -26,7 +27,7 @@ public final class EngineInternals {
 
     /** Returns the number of undos that have not ended. */
     public static int outstandingUndos(Engine engine) {
-        return ((Map<?, ?>) read(UNDOS, context(engine).undoQueue())).size();
+        return ((Map<?, ?>) read(UNDOS, read(RUNNING_UNDOS, context(engine).undoQueue()))).size();
     }
 
     public static int queues(LockManager manager) {

@@ -3,7 +3,6 @@ package io.polylock.engine.internal.undo;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.polylock.LockEvent.UndoStep;
-import io.polylock.engine.internal.common.Durations;
 import io.polylock.engine.internal.common.EngineSettings;
 import io.polylock.engine.internal.common.Slot;
 import io.polylock.engine.internal.event.EventPublisher;
@@ -12,18 +11,16 @@ import io.polylock.engine.internal.request.ServerLimiters;
 import io.polylock.engine.internal.support.FullHeap;
 import io.polylock.engine.internal.support.SafeLog;
 import io.polylock.engine.internal.support.WarningLog;
+import io.polylock.engine.internal.undo.Undo.Urgency;
 import io.polylock.internal.DurationText;
 import io.polylock.spi.Holder;
 import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import io.polylock.spi.LockRequest;
-import io.polylock.spi.OwnerToken;
 import io.polylock.spi.Ownership;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,19 +30,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * Releases the owner tokens of requests whose outcome is unknown, so that no lock stays taken without a holder. Each
- * release is repeated until two of them were answered at least one timeout of a request apart, because the first one
- * may reach the store before the request that it undoes. Thread-safe.
+ * If a request gets no answer, the store may have a lock that no call holds. An undo frees such a lock by releasing the owner token
+ * of the request. Thread-safe.
  *
- * <p>Each server has its own limits. While it fails, its undos go one by one and occupy one connection. When it answers again, several go
- * together: a failover leaves whole batches unknown, and a busy store would need many seconds for them.
+ * <ol>
+ *   <li>{@link #addAttempt}, {@link #addGrant} or {@link #addHandover} starts an {@link Undo}, which sends its first release at
+ *       once.
+ *   <li>That release may reach the store before the request that it undoes. So {@link #answered} plans a second one, a timeout
+ *       later. The answer to that ends the undo.
+ *   <li>If a release fails, {@link #retryOrGiveUp} repeats it with growing delays, until the lock must have expired.
+ * </ol>
+ *
+ * <p>While a server fails, its undos go one by one and occupy one connection. When it answers again, several go together, because a
+ * failover leaves whole batches unknown, and a busy store would need many seconds for them.
  */
 public final class UndoQueue {
 
-    /** Few, because renewals and releases may wait for the same connections. */
+    /** The most releases in flight to a server that answers. They are few, because renewals may wait for the same connections. */
     private static final int MOST_TOGETHER = 16;
 
     private final RequestSender sender;
@@ -56,20 +59,19 @@ public final class UndoQueue {
     private final EventPublisher eventPublisher;
     private final WarningLog warnings;
     private final ServerLimiters limiters;
+
+    /** The servers whose last release was answered. */
     private final Set<String> answeringServers = ConcurrentHashMap.newKeySet();
 
     @GuardedBy("this")
-    private final Map<OwnerToken, Entry> entries = new LinkedHashMap<>();
-
-    @GuardedBy("this")
-    private final Map<LockName, Set<Entry>> entriesPerLock = new HashMap<>();
-
-    @GuardedBy("this")
-    private final Map<String, Integer> entriesPerServer = new HashMap<>();
+    private final RunningUndos running = new RunningUndos();
 
     private volatile boolean closed;
 
-    /** @param sender must not block the threads */
+    /**
+     * @param sender must not block the thread that calls it
+     * @param threads start the releases if the backend has asynchronous requests
+     */
     public UndoQueue(
             RequestSender sender,
             Executor threads,
@@ -86,23 +88,22 @@ public final class UndoQueue {
         this.answerWithin = answerWithin;
         this.eventPublisher = eventPublisher;
         this.warnings = warnings;
-        // A blocking release moves to a request thread anyway.
+        // If the backend blocks, the sender moves each release to a request thread, so no other thread is needed.
         Executor starter = sender.store().asyncRequests().isPresent() ? threads : Runnable::run;
         this.limiters = new ServerLimiters(
-                sender.store(),
-                (server, unassigned) -> answeringServers.contains(server) ? MOST_TOGETHER : 1,
-                1,
-                () -> starter);
+                sender.store(), (server, _) -> answeringServers.contains(server) ? MOST_TOGETHER : 1, 1, () -> starter);
     }
+
+    // Starting an undo
 
     /** Starts to undo an acquire request that the store may have granted, unless its undo is running already. */
     public void addAttempt(Slot slot, LockRequest request) {
-        start(new Entry(slot, request, Optional.empty(), Urgency.MAY_BE_TAKEN));
+        start(newUndo(slot, request, Optional.empty(), Urgency.MAY_BE_TAKEN));
     }
 
     /** Starts to release a lock that the store has granted, unless its undo is running already. */
     public void addGrant(Slot slot, LockRequest request) {
-        start(new Entry(slot, request, Optional.empty(), Urgency.TAKEN));
+        start(newUndo(slot, request, Optional.empty(), Urgency.TAKEN));
     }
 
     /**
@@ -111,252 +112,190 @@ public final class UndoQueue {
      * of the giver, which does not know the next owner.
      */
     public void addHandover(Slot slot, LockRequest giver, LockRequest nextOwner) {
-        start(new Entry(slot, giver, Optional.of(nextOwner), Urgency.TAKEN));
+        start(newUndo(slot, giver, Optional.of(nextOwner), Urgency.TAKEN));
     }
 
-    private void start(Entry entry) {
-        Optional<Entry> dropped;
-        Optional<Entry> running;
+    private Undo newUndo(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
+        return new Undo(
+                slot,
+                request,
+                nextOwner,
+                urgency,
+                clock.nanoTime(),
+                sender.store().serverOf(request.name()));
+    }
+
+    /** Starts an undo. If its server then has too many, the least needed one is dropped, which may be the new one. */
+    private void start(Undo undo) {
+        Optional<Undo> replaced;
+        Optional<Undo> dropped;
         synchronized (this) {
-            running = Optional.ofNullable(entries.get(entry.request.owner()));
-            if (closed || (running.isPresent() && entry.nextOwner.isEmpty())) {
+            replaced = running.ofOwner(undo.request.owner());
+            if (closed || (replaced.isPresent() && !undo.hasNextOwner())) {
                 return;
             }
-            running.ifPresent(this::remove);
-            entries.put(entry.request.owner(), entry);
-            entriesPerLock
-                    .computeIfAbsent(entry.request.name(), _ -> new HashSet<>())
-                    .add(entry);
-            entriesPerServer.merge(entry.server, 1, Integer::sum);
-            dropped = surplus(entry.server);
+            replaced.ifPresent(this::remove);
+            running.add(undo);
+            boolean hasTooMany = running.count(undo.server) > settings.capacity();
+            dropped = hasTooMany ? running.leastNeeded(undo.server) : Optional.empty();
             dropped.ifPresent(this::remove);
         }
         dropped.ifPresent(this::reportDropped);
-        if (!dropped.equals(Optional.of(entry))) {
-            if (running.isEmpty()) {
-                eventPublisher.undo(entry.slot.lockName(), UndoStep.STARTED);
-            }
-            execute(entry);
+        if (dropped.equals(Optional.of(undo))) {
+            return;
         }
+        if (replaced.isEmpty()) {
+            eventPublisher.undo(undo.slot.lockName(), UndoStep.STARTED);
+        }
+        queueRelease(undo);
     }
 
-    /**
-     * The undo to drop if a server has too many: the newest of the least urgent ones, because the first requests of an
-     * outage are the most likely to have arrived.
-     */
-    private synchronized Optional<Entry> surplus(String server) {
-        if (running(server) <= settings.capacity()) {
-            return Optional.empty();
-        }
-        return entries.values().stream()
-                .filter(entry -> entry.server.equals(server))
-                .reduce((older, newer) -> older.urgency.compareTo(newer.urgency) < 0 ? older : newer);
+    private synchronized boolean remove(Undo undo) {
+        return running.remove(undo);
     }
 
-    /** Returns false if the undo has ended before. */
-    private synchronized boolean remove(Entry entry) {
-        boolean wasRunning = entries.remove(entry.request.owner(), entry);
-        if (wasRunning) {
-            entriesPerServer.merge(entry.server, -1, Integer::sum);
-            entriesPerLock.computeIfPresent(
-                    entry.request.name(), (name, all) -> all.remove(entry) && all.isEmpty() ? null : all);
-        }
-        return wasRunning;
-    }
-
-    private void reportDropped(Entry entry) {
-        eventPublisher.undo(entry.slot.lockName(), UndoStep.GIVEN_UP);
+    private void reportDropped(Undo undo) {
+        eventPublisher.undo(undo.slot.lockName(), UndoStep.GIVEN_UP);
         warnings.failed(
                 "undo",
-                settings.capacity() + " undos are running already; lock '" + entry.request.name()
-                        + "' may stay locked until its TTL of " + DurationText.exact(entry.request.ttl()) + " ends");
+                settings.capacity() + " undos are running already; lock '" + undo.request.name()
+                        + "' may stay locked until its TTL of " + DurationText.exact(undo.request.ttl()) + " ends");
     }
+
+    // Sending its releases
+
+    private void queueRelease(Undo undo) {
+        limiters.execute(undo.slot, () -> FullHeap.get(() -> releaseIfRunning(undo)));
+    }
+
+    private CompletableFuture<Ownership> releaseIfRunning(Undo undo) {
+        if (!isRunning(undo)) {
+            return CompletableFuture.completedFuture(Ownership.ABSENT);
+        }
+        long sentNanos = clock.nanoTime();
+        return release(undo, undo.request).whenComplete((_, failure) -> {
+            if (failure == null) {
+                answered(undo, sentNanos);
+            } else {
+                FullHeap.repeat(() -> retryOrGiveUp(undo, failure));
+            }
+        });
+    }
+
+    private CompletableFuture<Ownership> release(Undo undo, LockRequest request) {
+        if (closed) {
+            return CompletableFuture.completedFuture(Ownership.ABSENT);
+        }
+        String server = sender.store().serverOf(request.name());
+        return sender.release(undo.slot, request.withAnswerWithin(answerWithin)).whenComplete((_, failure) -> {
+            if (failure == null) {
+                answeringServers.add(server);
+            } else {
+                answeringServers.remove(server);
+            }
+        });
+    }
+
+    private synchronized boolean isRunning(Undo undo) {
+        return running.contains(undo);
+    }
+
+    private void answered(Undo undo, long sentNanos) {
+        warnings.answered();
+        boolean isDone = undo.recordAnswer(sentNanos, answerWithin);
+        undo.takeNextOwner().ifPresent(next -> addGrant(undo.slot, next));
+        if (isDone) {
+            end(undo, UndoStep.DONE);
+        } else {
+            workers.after(answerWithin, () -> queueRelease(undo));
+        }
+    }
+
+    /** Gives up after twice the TTL, because then also a request that arrived late has expired in the store. */
+    private void retryOrGiveUp(Undo undo, Throwable failure) {
+        SafeLog.log(Level.DEBUG, "a release to undo a request for '" + undo.request.name() + "' failed", failure);
+        long giveUpNanos = 2 * (undo.request.ttl().toNanos() + answerWithin.toNanos());
+        if (clock.nanoTime() - undo.startNanos < giveUpNanos) {
+            workers.after(undo.recordFailure(settings), () -> queueRelease(undo));
+        } else {
+            undo.takeNextOwner().ifPresent(next -> addAttempt(undo.slot, next));
+            end(undo, UndoStep.GIVEN_UP);
+        }
+    }
+
+    private void end(Undo undo, UndoStep step) {
+        if (remove(undo)) {
+            eventPublisher.undo(undo.slot.lockName(), step);
+        }
+    }
+
+    // Questions of new requests
 
     /** The number of further undos for a server that fit into the budget of asynchronous requests. May be negative. */
     public int room(String server) {
-        return settings.budget() - running(server);
+        return settings.budget() - count(server);
     }
 
-    private synchronized int running(String server) {
-        return entriesPerServer.getOrDefault(server, 0);
+    private synchronized int count(String server) {
+        return running.count(server);
     }
 
-    /** Returns whether a request that excludes a lease of this slot may hold its lock, and the store keeps its undo from ending. */
+    /** Returns whether an earlier request of this manager may keep the lock from this slot, because its undo is stuck. */
     public boolean mayHold(Slot slot) {
-        return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot) && isStuck(entry));
+        return hasUndo(slot.storedName(), undo -> undo.mayExclude(slot) && isStuck(undo));
     }
 
-    /** Returns whether the undo of a request that excludes a lease of this slot has no answer yet. */
+    /** Returns whether an earlier request of this manager may keep the lock from this slot, because its undo has no answer yet. */
     public boolean isPending(Slot slot) {
-        return hasEntry(slot.storedName(), entry -> entry.mayExclude(slot));
+        return hasUndo(slot.storedName(), undo -> undo.mayExclude(slot));
     }
 
-    /** A healthy store also leaves the last request of a wait without an answer, but then it answers the undo soon. */
-    private boolean isStuck(Entry entry) {
-        long unansweredNanos = entry.request.answerWithin().toNanos() + clock.nanoTime() - entry.startNanos;
-        return entry.hasFailed() || unansweredNanos >= answerWithin.toNanos() / 2;
+    /**
+     * Returns whether an undo has failed, or the store has been silent for half a timeout since the undone request. A shorter
+     * silence is normal, because the end of a wait can cut off a request to a healthy store.
+     */
+    private boolean isStuck(Undo undo) {
+        long unansweredNanos = undo.request.answerWithin().toNanos() + clock.nanoTime() - undo.startNanos;
+        return undo.hasFailed() || unansweredNanos >= answerWithin.toNanos() / 2;
     }
 
     /** Returns whether the exclusive holder of a lock is a request that is being undone. */
     public boolean isUndoing(LockName name, Holder holder) {
-        return hasEntry(
+        return hasUndo(
                 name,
-                entry -> !entry.slot.isRead()
-                        && entry.owners()
+                undo -> !undo.slot.isRead()
+                        && undo.possibleHolders()
                                 .anyMatch(request -> request.owner().toString().equals(holder.ownerHint())));
     }
 
-    private synchronized boolean hasEntry(LockName name, Predicate<Entry> condition) {
-        Set<Entry> ofLock = entriesPerLock.get(name);
-        return ofLock != null && ofLock.stream().anyMatch(condition);
+    private synchronized boolean hasUndo(LockName name, Predicate<Undo> condition) {
+        return running.anyOfLock(name, condition);
     }
+
+    // Closing
 
     /** Sends the releases of all running undos now, because a closing manager cannot wait for their timers. Unanswered ones come first. */
     public List<CompletableFuture<Ownership>> sendAll() {
-        Map<Boolean, List<Entry>> byAnswer;
+        List<Undo> unansweredFirst = new ArrayList<>();
         synchronized (this) {
-            byAnswer = entries.values().stream()
-                    .collect(Collectors.partitioningBy(entry -> entry.urgency == Urgency.RELEASED_ONCE));
+            Map<Boolean, List<Undo>> byAnswer =
+                    running.all().stream().collect(Collectors.partitioningBy(Undo::wasAnswered));
+            unansweredFirst.addAll(byAnswer.getOrDefault(false, List.of()));
+            unansweredFirst.addAll(byAnswer.getOrDefault(true, List.of()));
         }
-        return Stream.of(false, true)
-                .map(byAnswer::get)
-                .flatMap(List::stream)
-                .flatMap(entry ->
-                        entry.owners().map(request -> limiters.submit(entry.slot, () -> release(entry, request))))
+        return unansweredFirst.stream()
+                .flatMap(undo ->
+                        undo.possibleHolders().map(request -> limiters.submit(undo.slot, () -> release(undo, request))))
                 .toList();
     }
 
     /** Gives up all running undos. The locks are free at the end of their TTL. */
     public void close() {
-        List<Entry> running;
+        List<Undo> unfinished;
         synchronized (this) {
             closed = true;
-            running = List.copyOf(entries.values());
+            unfinished = running.all();
         }
-        running.forEach(entry -> end(entry, UndoStep.GIVEN_UP));
-    }
-
-    private void execute(Entry entry) {
-        limiters.execute(entry.slot, () -> FullHeap.get(() -> attempt(entry)));
-    }
-
-    private CompletableFuture<Ownership> attempt(Entry entry) {
-        if (!isRunning(entry)) {
-            return CompletableFuture.completedFuture(Ownership.ABSENT);
-        }
-        long sentNanos = clock.nanoTime();
-        return release(entry, entry.request).whenComplete((found, failure) -> {
-            if (failure == null) {
-                answered(entry, sentNanos);
-            } else {
-                FullHeap.repeat(() -> retryOrGiveUp(entry, failure));
-            }
-        });
-    }
-
-    private CompletableFuture<Ownership> release(Entry entry, LockRequest request) {
-        if (closed) {
-            return CompletableFuture.completedFuture(Ownership.ABSENT);
-        }
-        String server = sender.store().serverOf(request.name());
-        return sender.release(entry.slot, request.withAnswerWithin(answerWithin))
-                .whenComplete((found, failure) -> {
-                    var _ = failure == null ? answeringServers.add(server) : answeringServers.remove(server);
-                });
-    }
-
-    private synchronized boolean isRunning(Entry entry) {
-        return entry.equals(entries.get(entry.request.owner()));
-    }
-
-    private void answered(Entry entry, long sentNanos) {
-        warnings.answered();
-        boolean done = entry.isSecondAnswer(sentNanos);
-        entry.takeNextOwner().ifPresent(next -> addGrant(entry.slot, next));
-        if (done) {
-            end(entry, UndoStep.DONE);
-        } else {
-            workers.after(answerWithin, () -> execute(entry));
-        }
-    }
-
-    /** Gives up after twice the TTL, because then also a request that arrived late has expired in the store. */
-    private void retryOrGiveUp(Entry entry, Throwable failure) {
-        SafeLog.log(Level.DEBUG, "a release to undo a request for '" + entry.request.name() + "' failed", failure);
-        long giveUpNanos = 2 * (entry.request.ttl().toNanos() + answerWithin.toNanos());
-        if (clock.nanoTime() - entry.startNanos < giveUpNanos) {
-            workers.after(entry.nextBackoff(), () -> execute(entry));
-        } else {
-            entry.takeNextOwner().ifPresent(next -> addAttempt(entry.slot, next));
-            end(entry, UndoStep.GIVEN_UP);
-        }
-    }
-
-    private void end(Entry entry, UndoStep step) {
-        if (remove(entry)) {
-            eventPublisher.undo(entry.slot.lockName(), step);
-        }
-    }
-
-    /** How likely it is that the store has the lock of an undo, from least to most. */
-    private enum Urgency {
-        RELEASED_ONCE,
-        MAY_BE_TAKEN,
-        TAKEN
-    }
-
-    /** The undo of one request. Changed by one thread at a time. */
-    private final class Entry {
-
-        private final Slot slot;
-        private final LockRequest request;
-        private final String server;
-        private final long startNanos = clock.nanoTime();
-        private volatile Optional<LockRequest> nextOwner;
-        private volatile Urgency urgency;
-        private long firstSentNanos;
-        private volatile Duration backoff = Duration.ZERO;
-
-        Entry(Slot slot, LockRequest request, Optional<LockRequest> nextOwner, Urgency urgency) {
-            this.server = sender.store().serverOf(request.name());
-            this.urgency = urgency;
-            this.slot = slot;
-            this.request = request;
-            this.nextOwner = nextOwner;
-        }
-
-        boolean mayExclude(Slot wanted) {
-            return urgency != Urgency.RELEASED_ONCE && !(wanted.isRead() && slot.isRead());
-        }
-
-        boolean hasFailed() {
-            return !backoff.isZero();
-        }
-
-        Stream<LockRequest> owners() {
-            return Stream.concat(Stream.of(request), nextOwner.stream());
-        }
-
-        Optional<LockRequest> takeNextOwner() {
-            Optional<LockRequest> taken = nextOwner;
-            nextOwner = Optional.empty();
-            return taken;
-        }
-
-        /** Returns false for the first answer, and for answers to releases that were sent too soon after it. */
-        boolean isSecondAnswer(long sentNanos) {
-            if (urgency == Urgency.RELEASED_ONCE) {
-                return sentNanos - firstSentNanos >= answerWithin.toNanos();
-            }
-            urgency = Urgency.RELEASED_ONCE;
-            firstSentNanos = sentNanos;
-            return false;
-        }
-
-        Duration nextBackoff() {
-            Duration doubled = backoff.isZero() ? settings.firstRetryDelay() : backoff.multipliedBy(2);
-            backoff = Durations.min(doubled, settings.maxRetryDelay());
-            return backoff;
-        }
+        unfinished.forEach(undo -> end(undo, UndoStep.GIVEN_UP));
     }
 }
