@@ -24,11 +24,12 @@ import java.util.function.ToIntFunction;
  * Lets requests share round trips when there are more of them than connections. Thread-safe.
  *
  * <ol>
- *   <li>While fewer requests are under way than the queue may use connections, each runs on the thread of its caller.
- *   <li>Further requests wait in the queue.
- *   <li>A sender takes its share of them, runs it as one batch, and repeats that until the queue is empty. Senders have
- *       threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
- *   <li>Once requests expire, senders take smaller batches, and the newest requests while the oldest has used half of its time.
+ *   <li>While a connection is free, {@link #call(Object, Deadline, Consumer) call} runs its request alone, on the thread of its caller.
+ *   <li>Further requests wait in the queue, and so do all requests of {@link #submit}.
+ *   <li>A <em>sender</em> takes its share of the waiting requests, runs it as one batch, and repeats that until the queue is empty.
+ *       Senders have threads of their own, because the deadline or the interrupt of one caller must not end the requests of the others.
+ *   <li>If requests expire, the store is overloaded. Senders then take smaller batches. While the oldest request has used more than half
+ *       of its time, they also take the newest ones first, which can still be answered in time.
  * </ol>
  *
  * @param <C> the content of a request
@@ -37,14 +38,15 @@ import java.util.function.ToIntFunction;
 public final class RequestQueue<C, R> {
 
     /**
-     * These senders start for any request. A further one starts only for a whole share, because small batches cost more processor time
-     * on both sides than they save waiting time.
+     * Up to this many senders start as soon as a request waits. A further one starts only if {@link #LEAST_SHARE} requests wait for
+     * it, because small batches cost more processor time on both sides than they save waiting time.
      */
     private static final int USUAL_SENDERS = 3;
 
-    /** A queue up to this length is one batch, because a further batch would cost more processor time than it saves waiting time. */
+    /** A queue up to this length is sent as one batch, and is not divided among senders. */
     private static final int LEAST_SHARE = 32;
 
+    /** The most requests that may wait. Further ones fail at once. */
     private static final int CAPACITY = 16_384;
 
     /** The largest batch. A write has no timeout, so a batch must fit into the send buffer of a socket whose server reads nothing. */
@@ -55,13 +57,13 @@ public final class RequestQueue<C, R> {
     private final ToIntFunction<C> bytes;
     private final Consumer<List<BatchedRequest<C, R>>> runBatch;
 
-    // guarded by this
+    // The monitor of the queue guards all fields below.
     private final Deque<BatchedRequest<C, R>> waiting = new ArrayDeque<>();
     private final BatchLimit batchLimit = new BatchLimit(LEAST_SHARE);
     private final QueueOrder order = new QueueOrder();
-    private int onCallerThreads;
-    private int inBatches;
-    private int batches;
+    private int requestsOnCallerThreads;
+    private int requestsInBatches;
+    private int batchesInFlight;
     private int senders;
 
     /** The connections that several queues share, and the threads that send on them. Thread-safe. */
@@ -128,6 +130,10 @@ public final class RequestQueue<C, R> {
             return new Pool(threads, freeConnections, serverName, notSentInTime, senderThreads, mostSenders);
         }
 
+        private boolean tryTakeConnection() {
+            return freeConnections.getAndUpdate(free -> free > 0 ? free - 1 : free) > 0;
+        }
+
         LockBackendException noThread(Throwable cause) {
             return new LockBackendException(
                     Outcome.NOT_APPLIED, "no thread could send the request to " + serverName.get(), cause);
@@ -162,11 +168,11 @@ public final class RequestQueue<C, R> {
      */
     public R call(C content, Deadline deadline, Consumer<BatchedRequest<C, R>> runAlone) {
         BatchedRequest<C, R> request = new BatchedRequest<>(content, deadline, pool);
-        if (tryEnter()) {
+        if (tryTakeConnectionForCaller()) {
             try {
                 runAlone.accept(request);
             } finally {
-                leave();
+                returnConnectionOfCaller();
             }
         }
         enqueue(request);
@@ -180,24 +186,6 @@ public final class RequestQueue<C, R> {
         return request.reply();
     }
 
-    private synchronized boolean tryEnter() {
-        // a sender that has not yet taken its batch will need a connection too
-        int underWay = onCallerThreads + Math.max(senders, waiting.size() + inBatches);
-        if (underWay >= connections || pool.freeConnections.getAndUpdate(free -> free > 0 ? free - 1 : free) <= 0) {
-            return false;
-        }
-        onCallerThreads++;
-        return true;
-    }
-
-    private void leave() {
-        pool.freeConnections.incrementAndGet();
-        synchronized (this) {
-            onCallerThreads--;
-        }
-        startSender();
-    }
-
     /**
      * Adds a request for which no thread waits. The future completes by the deadline, on the thread of a sender or the timer, or on
      * that of the caller if the request cannot be queued.
@@ -209,20 +197,6 @@ public final class RequestQueue<C, R> {
         return reply;
     }
 
-    private void enqueue(BatchedRequest<C, R> request) {
-        if (request.isDone() || request.isWritten()) {
-            return;
-        }
-        if (offer(request)) {
-            startSender();
-        } else {
-            request.failed(new LockBackendException(
-                    Outcome.NOT_APPLIED,
-                    CAPACITY + " requests already wait for " + pool.serverName.get()
-                            + "; limit the number of concurrent calls"));
-        }
-    }
-
     /**
      * Runs requests in batches on the thread of the caller, past the queue. A {@link LockBackendException} ends only the
      * requests of its batch. Any other exception reaches the caller, although earlier batches may have been applied.
@@ -231,47 +205,71 @@ public final class RequestQueue<C, R> {
         List<BatchedRequest<C, R>> requests = contents.stream()
                 .map(content -> new BatchedRequest<C, R>(content, deadline, pool))
                 .toList();
-        for (Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests); !unsent.isEmpty(); ) {
+        Queue<BatchedRequest<C, R>> unsent = new ArrayDeque<>(requests);
+        while (!unsent.isEmpty()) {
             run(takeBatch(unsent.iterator(), requests.size()));
         }
         return requests;
     }
 
-    /** Removes the requests of one batch from one end of a queue, and drops those that were withdrawn. */
-    private List<BatchedRequest<C, R>> takeBatch(Iterator<BatchedRequest<C, R>> queue, int mostRequests) {
-        List<BatchedRequest<C, R>> taken = new ArrayList<>();
-        for (int size = 0; size < MOST_BYTES && taken.size() < mostRequests && queue.hasNext(); ) {
-            BatchedRequest<C, R> next = queue.next();
-            queue.remove();
-            if (!next.isDone()) {
-                taken.add(next);
-                size += bytes.applyAsInt(next.content());
-            }
+    // On the thread of a caller
+
+    private synchronized boolean tryTakeConnectionForCaller() {
+        // A sender that has not taken its batch yet will need a connection too, so it counts like a request.
+        int underWay = requestsOnCallerThreads + Math.max(senders, waiting.size() + requestsInBatches);
+        if (underWay >= connections || !pool.tryTakeConnection()) {
+            return false;
         }
-        return taken;
+        requestsOnCallerThreads++;
+        return true;
+    }
+
+    private void returnConnectionOfCaller() {
+        pool.freeConnections.incrementAndGet();
+        synchronized (this) {
+            requestsOnCallerThreads--;
+        }
+        startSenderIfNeeded();
+    }
+
+    /** Lets a request wait for a batch, unless its caller has already run it alone. */
+    private void enqueue(BatchedRequest<C, R> request) {
+        if (request.isDone() || request.isWritten()) {
+            return;
+        }
+        if (offer(request)) {
+            startSenderIfNeeded();
+        } else {
+            request.failed(new LockBackendException(
+                    Outcome.NOT_APPLIED,
+                    CAPACITY + " requests already wait for " + pool.serverName.get()
+                            + "; limit the number of concurrent calls"));
+        }
     }
 
     private synchronized boolean offer(BatchedRequest<C, R> request) {
-        dropEnded();
+        dropEndedAtFront();
         return waiting.size() < CAPACITY && waiting.add(request);
     }
 
-    /** An expired request gets its failure from its caller or its timer. */
-    private synchronized void dropEnded() {
+    /** Removes the oldest requests as far as they have expired or have a result. The caller or the timer of an expired one fails it. */
+    private synchronized void dropEndedAtFront() {
         while (!waiting.isEmpty()) {
-            if (waiting.element().age() == QueueOrder.Age.EXPIRED) {
+            BatchedRequest<C, R> oldest = waiting.getFirst();
+            if (oldest.age() == QueueOrder.Age.EXPIRED) {
                 order.requestExpired();
-            } else if (!waiting.element().isDone()) {
+            } else if (!oldest.isDone()) {
                 return;
             }
-            waiting.remove();
+            waiting.removeFirst();
         }
         order.queueEmptied();
     }
 
-    private void startSender() {
+    private void startSenderIfNeeded() {
         synchronized (this) {
-            if (!needsSender() || senders == pool.mostSenders || onCallerThreads + senders >= connections) {
+            boolean hasRoomForSender = senders < pool.mostSenders && requestsOnCallerThreads + senders < connections;
+            if (!needsSender() || !hasRoomForSender) {
                 return;
             }
             senders++;
@@ -283,13 +281,17 @@ public final class RequestQueue<C, R> {
         }
     }
 
+    /** Beyond the usual senders, a new one needs a share and a connection that the senders without a batch will leave over. */
     private synchronized boolean needsSender() {
         if (senders < USUAL_SENDERS) {
             return !waiting.isEmpty();
         }
-        int withoutBatch = senders - batches;
-        return waiting.size() >= LEAST_SHARE * (withoutBatch + 1) && pool.freeConnections.get() > withoutBatch;
+        int sendersWithoutBatch = senders - batchesInFlight;
+        return waiting.size() >= LEAST_SHARE * (sendersWithoutBatch + 1)
+                && pool.freeConnections.get() > sendersWithoutBatch;
     }
+
+    // On the thread of a sender
 
     private void sendUntilEmpty() {
         try {
@@ -302,16 +304,54 @@ public final class RequestQueue<C, R> {
         }
     }
 
-    private void run(List<BatchedRequest<C, R>> batch) {
-        try {
-            runBatch.accept(batch);
-        } catch (LockBackendException e) {
-            batch.forEach(request -> request.batchFailed(e));
+    /**
+     * Returns the next batch of a sender, or an empty one if the sender must end. That happens if no request waits, and also if only a
+     * few wait while the usual number of batches is in flight. The senders of those batches will take them.
+     */
+    private synchronized List<BatchedRequest<C, R>> nextBatch() {
+        dropEndedAtFront();
+        boolean takesNewest =
+                !waiting.isEmpty() && order.takesNewest(waiting.getFirst().age());
+        boolean isSenderSurplus = batchesInFlight >= USUAL_SENDERS && waiting.size() < LEAST_SHARE;
+        List<BatchedRequest<C, R>> batch = isSenderSurplus
+                ? List.of()
+                : takeBatch(takesNewest ? waiting.descendingIterator() : waiting.iterator(), shareOfOneSender());
+        requestsInBatches += batch.size();
+        if (batch.isEmpty()) {
+            senders--;
+        } else {
+            batchesInFlight++;
         }
+        if (senders == 0) {
+            batchLimit.reset();
+        }
+        return batch;
+    }
+
+    /** Divides the open requests evenly, so that the store works on one batch while the client handles the replies of another. */
+    private synchronized int shareOfOneSender() {
+        int evenShare = Math.ceilDiv(waiting.size() + requestsInBatches, senders);
+        return Math.max(LEAST_SHARE, Math.min(batchLimit.requests(), evenShare));
+    }
+
+    /** Removes the requests of one batch from one end of a queue, and drops those that were withdrawn. */
+    private List<BatchedRequest<C, R>> takeBatch(Iterator<BatchedRequest<C, R>> queue, int mostRequests) {
+        List<BatchedRequest<C, R>> taken = new ArrayList<>();
+        int takenBytes = 0;
+        while (takenBytes < MOST_BYTES && taken.size() < mostRequests && queue.hasNext()) {
+            BatchedRequest<C, R> next = queue.next();
+            queue.remove();
+            if (!next.isDone()) {
+                taken.add(next);
+                takenBytes += bytes.applyAsInt(next.content());
+            }
+        }
+        return taken;
     }
 
     private void send(List<BatchedRequest<C, R>> batch) {
         long startNanos = pool.threads.clock().nanoTime();
+        // The batch counts as late if it misses the deadline of the request in its middle.
         long allowedNanos = batch.get(batch.size() / 2).deadline().nanos() - startNanos;
         pool.freeConnections.decrementAndGet();
         try {
@@ -322,49 +362,36 @@ public final class RequestQueue<C, R> {
             batch.forEach(request -> request.batchFailed(failure));
         } finally {
             pool.freeConnections.incrementAndGet();
-            synchronized (this) {
-                inBatches -= batch.size();
-                batches--;
-                long tookNanos = pool.threads.clock().nanoTime() - startNanos;
-                batchLimit.batchEnded(batch.size(), tookNanos, allowedNanos);
-                if (tookNanos >= allowedNanos) {
-                    order.requestExpired();
-                }
-            }
+            batchEnded(batch.size(), startNanos, allowedNanos);
+        }
+    }
+
+    private void run(List<BatchedRequest<C, R>> batch) {
+        try {
+            runBatch.accept(batch);
+        } catch (LockBackendException e) {
+            batch.forEach(request -> request.batchFailed(e));
+        }
+    }
+
+    private synchronized void batchEnded(int size, long startNanos, long allowedNanos) {
+        requestsInBatches -= size;
+        batchesInFlight--;
+        long tookNanos = pool.threads.clock().nanoTime() - startNanos;
+        batchLimit.batchEnded(size, tookNanos, allowedNanos);
+        if (tookNanos >= allowedNanos) {
+            order.requestExpired();
         }
     }
 
     /**
-     * Divides the open requests evenly among the senders, so that the store works on one batch while the client handles the replies of
-     * another. An empty batch ends the sender. A short queue is left to the usual senders, if they all have a batch under way.
+     * A sender could not start, or has died. If it was the last one, nobody would send the waiting requests, so they fail. That
+     * happens outside the monitor, because their futures run code of the manager.
      */
-    private synchronized List<BatchedRequest<C, R>> nextBatch() {
-        dropEnded();
-        int share = Math.min(batchLimit.requests(), (waiting.size() + inBatches + senders - 1) / senders);
-        boolean isSurplus = batches >= USUAL_SENDERS && waiting.size() < LEAST_SHARE;
-        boolean takesNewest =
-                !waiting.isEmpty() && order.takesNewest(waiting.element().age());
-        List<BatchedRequest<C, R>> batch = isSurplus
-                ? List.of()
-                : takeBatch(
-                        takesNewest ? waiting.descendingIterator() : waiting.iterator(), Math.max(LEAST_SHARE, share));
-        inBatches += batch.size();
-        if (batch.isEmpty()) {
-            senders--;
-        } else {
-            batches++;
-        }
-        if (senders == 0) {
-            batchLimit.reset();
-        }
-        return batch;
-    }
-
-    /** Ends the requests outside the monitor, because their futures run code of the manager. */
     private void senderFailed(Throwable cause) {
         List<BatchedRequest<C, R>> stranded;
         synchronized (this) {
-            senders--; // before any allocation, because the heap may be full
+            senders--; // This comes before any allocation, because the heap may be full.
             stranded = new ArrayList<>();
             while (senders == 0 && !waiting.isEmpty()) {
                 stranded.add(waiting.remove());

@@ -27,9 +27,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
- * Waits for a lock without blocking a thread: runs its {@link AcquireSteps} on a thread pool, and a timer in place of
- * each pause. The wait also ends when the application completes the future itself, for example by {@code cancel}.
- * Thread-safe.
+ * Waits for a lock without blocking a thread. It carries out the same {@link AcquireSteps} as a blocking call, in <em>runs</em> on
+ * a thread pool. A run lasts until the steps pause or have the lease. Thread-safe.
+ *
+ * <ol>
+ *   <li>{@link #start} joins the queue of the lock, sets a timer for the deadline, and asks for the first run.
+ *   <li>{@link #wakeUp} queues a run. The queue of the lock calls it, and so does the timer at the end of a pause.
+ *   <li>{@link #run} carries out the steps. While a request is in flight, it gives up its thread and continues after the answer.
+ *   <li>{@link #succeed} or {@link #fail} completes the future. {@link #endWait} leaves the queue, also if the application
+ *       completes the future itself, for example by {@code cancel}.
+ * </ol>
+ *
+ * <p>If the store has never answered yet, {@link FirstConnection} may demand that a failed call is repeated. {@link #repeatLater}
+ * then passes the future to a new instance.
  */
 public final class AsyncAcquire {
 
@@ -56,16 +66,25 @@ public final class AsyncAcquire {
     private final Waiter waiter;
     private final AcquireSteps steps;
 
-    private final CompletableFuture<Void> pauseOver = new CompletableFuture<>();
+    /** Completes when a failed call is to be repeated, or fails if the manager closes before. */
+    private final CompletableFuture<Void> repetitionDue = new CompletableFuture<>();
+
+    /** The failure of the call that this one repeats. */
     private final Optional<LockBackendException> earlierFailure;
-    private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** The wait and the current run. A closing manager waits for both, because a request in flight may be granted. */
-    private final AtomicInteger activities = new AtomicInteger(1);
+    private final AtomicBoolean hasWaitEnded = new AtomicBoolean();
 
-    private final AtomicInteger wakeUps = new AtomicInteger();
-    private volatile LockClock.Scheduled nextRun = () -> {};
-    private volatile LockClock.Scheduled timeout = () -> {};
+    /**
+     * Counts the wait, the current run and a planned repetition. A closing manager waits until all are over, because the store may
+     * still grant a request of a run after the wait has ended.
+     */
+    private final AtomicInteger unfinishedParts = new AtomicInteger(1);
+
+    /** Above zero while a run is queued or under way. Further wake-ups only count up, so that runs never overlap. */
+    private final AtomicInteger unhandledWakeUps = new AtomicInteger();
+
+    private volatile LockClock.Scheduled pauseTimer = () -> {};
+    private volatile LockClock.Scheduled deadlineTimer = () -> {};
 
     private AsyncAcquire(
             CallContext calls,
@@ -106,7 +125,7 @@ public final class AsyncAcquire {
         return waiter;
     }
 
-    /** Starts a call of the application, once. */
+    /** Starts a call of the application, or fails it if too many calls wait already. Must be called only once. */
     public void startIfRoom() {
         try {
             calls.lifecycle().requireRoom(waiter.name());
@@ -118,7 +137,7 @@ public final class AsyncAcquire {
         start();
     }
 
-    /** Starts a part or a repetition of a call, once. */
+    /** Starts the wait without a check for room, as a part or a repetition of a call that has passed it. Must be called only once. */
     public void start() {
         calls.firstConnection().callStarted();
         try {
@@ -128,26 +147,28 @@ public final class AsyncAcquire {
             return;
         }
         steps.join();
-        timeout = context.workers().after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::timeOut);
-        CompletableFuture<Lease> _ = caller.future.whenComplete((lease, failure) -> end());
+        deadlineTimer = context.workers()
+                .after(Duration.ofNanos(waiter.remainingNanos(context.nanoTime())), this::checkDeadline);
+        CompletableFuture<Lease> _ = caller.future.whenComplete((_, _) -> endWait());
         wakeUp();
         cancelTimersIfEnded();
     }
 
     private void wakeUp() {
-        if (wakeUps.getAndIncrement() == 0) {
+        if (unhandledWakeUps.getAndIncrement() == 0) {
             queueRun();
         }
     }
 
+    /** If the next run may send a request, it waits for a place in the limiter of its server. Other runs start at once. */
     private void queueRun() {
         Optional<Slot> slot = steps.nextSlot();
         if (slot.isPresent()) {
-            long timeNanos = FullHeap.get(() -> waiter.remainingNanos(context.nanoTime()));
+            long remainingAtStart = FullHeap.get(() -> waiter.remainingNanos(context.nanoTime()));
             context.acquireLimiter()
                     .execute(
                             slot.get(),
-                            () -> Age.of(waiter.remainingNanos(context.nanoTime()), timeNanos),
+                            () -> Age.of(waiter.remainingNanos(context.nanoTime()), remainingAtStart),
                             this::startRun);
         } else {
             context.stepPool().execute(() -> {
@@ -156,59 +177,56 @@ public final class AsyncAcquire {
         }
     }
 
-    /** The future completes at the next pause. Until then, the call keeps its place in the limiter. */
+    /** Returns a future that completes at the end of the run. Until then, the call keeps its place in the limiter. */
     private CompletableFuture<?> startRun() {
-        int seen = wakeUps.get();
-        nextRun.cancel();
-        activities.incrementAndGet();
-        CompletableFuture<Void> paused = new CompletableFuture<>();
-        if (ended.get()) {
-            paused.complete(null);
+        int handledWakeUps = unhandledWakeUps.get();
+        pauseTimer.cancel();
+        unfinishedParts.incrementAndGet();
+        CompletableFuture<Void> runEnded = new CompletableFuture<>();
+        if (hasWaitEnded.get()) {
+            runEnded.complete(null);
         } else {
-            run(paused);
+            run(runEnded);
         }
-        return paused.thenRun(() -> {
-            activityEnded();
-            // A wake-up that arrived during the run may have a cause that the run has missed.
-            if (wakeUps.addAndGet(-seen) > 0 && !ended.get()) {
+        return runEnded.thenRun(() -> {
+            partFinished();
+            // If a wake-up has arrived during the run, the run may have missed its cause. So another run follows.
+            if (unhandledWakeUps.addAndGet(-handledWakeUps) > 0 && !hasWaitEnded.get()) {
                 queueRun();
             }
         });
     }
 
-    private void run(CompletableFuture<Void> paused) {
+    private void run(CompletableFuture<Void> runEnded) {
         try {
-            Progress progress = steps.runUntilPause();
-            if (progress instanceof Progress.Pending pending) {
-                var _ = pending.answer()
-                        .whenComplete((value, failure) -> context.stepPool().execute(() -> run(paused)));
-                return;
-            }
-            if (progress instanceof Progress.Done done) {
-                succeed(done.lease());
-            } else if (progress instanceof Progress.Paused pause
-                    && !pause.time().isZero()) {
-                nextRun = context.workers().after(pause.time(), this::wakeUp);
-                cancelTimersIfEnded();
-            } else {
-                wakeUp();
+            switch (steps.runUntilPause()) {
+                case Progress.Pending(var answer) -> {
+                    var _ = answer.whenComplete((_, _) -> context.stepPool().execute(() -> run(runEnded)));
+                    return;
+                }
+                case Progress.Done(var lease) -> succeed(lease);
+                case Progress.Paused(var time) -> wakeUpAfter(time);
             }
         } catch (InterruptedException managerClosed) {
             failClosed();
         } catch (Exception | Error e) {
             fail(e);
         }
-        paused.complete(null);
+        runEnded.complete(null);
     }
 
-    private void activityEnded() {
-        if (activities.decrementAndGet() == 0) {
-            calls.lifecycle().callEnded(this);
+    private void wakeUpAfter(Duration pause) {
+        if (pause.isZero()) {
+            wakeUp();
+        } else {
+            pauseTimer = context.workers().after(pause, this::wakeUp);
+            cancelTimersIfEnded();
         }
     }
 
+    /** Gives the lease to the application. If the call has timed out or was cancelled meanwhile, the lease is released instead. */
     private void succeed(LeaseHandle lease) {
-        if (!end()) {
+        if (!endWait()) {
             releaseUnused(lease);
             return;
         }
@@ -230,7 +248,7 @@ public final class AsyncAcquire {
         if (failure instanceof LockBackendException known
                 && calls.firstConnection().repeats(known)) {
             repeatLater(known);
-        } else if (end()) {
+        } else if (endWait()) {
             FullHeap.repeat(() -> caller.events.callEnded(
                     waiter.name(),
                     failure,
@@ -239,14 +257,17 @@ public final class AsyncAcquire {
         }
     }
 
-    /** Passes the future to a new call. This one counts as running until then, so that a closing manager ends the pause. */
+    /**
+     * Ends this wait, and passes the future to a new call after a pause. This call counts as unfinished until then, so that a
+     * closing manager finds it and fails the future.
+     */
     private void repeatLater(LockBackendException failure) {
-        activities.incrementAndGet();
-        if (!end()) {
-            activityEnded();
+        unfinishedParts.incrementAndGet();
+        if (!endWait()) {
+            partFinished();
             return;
         }
-        CompletableFuture<?> _ = pauseOver.whenComplete((value, closed) -> {
+        CompletableFuture<?> _ = repetitionDue.whenComplete((_, closed) -> {
             if (closed != null) {
                 caller.fail(closed);
             } else if (!caller.future.isDone()) {
@@ -254,43 +275,51 @@ public final class AsyncAcquire {
                         wakeUp -> waiter.repeated(context.nanoTime(), context.answerWithin(), wakeUp);
                 new AsyncAcquire(calls, caller, newWaiter, Optional.of(failure)).start();
             }
-            activityEnded();
+            partFinished();
         });
-        context.workers().after(FirstConnection.PAUSE, () -> pauseOver.complete(null));
+        context.workers().after(FirstConnection.PAUSE, () -> repetitionDue.complete(null));
     }
 
     private void failClosed() {
         IllegalStateException closed = ManagerLifecycle.closedException();
         fail(closed);
-        pauseOver.completeExceptionally(closed);
+        repetitionDue.completeExceptionally(closed);
     }
 
-    private void timeOut() {
-        if (!ended.get()) {
+    /** Runs on the timer at the deadline. If a request is still in flight and has overtime, the check is repeated after that. */
+    private void checkDeadline() {
+        if (!hasWaitEnded.get()) {
             long overtimeNanos = waiter.nanosForAnswer(context.nanoTime());
             steps.timeOut().ifPresent(this::fail);
-            if (overtimeNanos > 0 && !ended.get()) {
-                timeout = context.workers().after(Duration.ofNanos(overtimeNanos), this::timeOut);
+            if (overtimeNanos > 0 && !hasWaitEnded.get()) {
+                deadlineTimer = context.workers().after(Duration.ofNanos(overtimeNanos), this::checkDeadline);
                 cancelTimersIfEnded();
             }
         }
     }
 
-    /** Ends the wait. Returns false if it had ended before. */
-    private boolean end() {
-        if (!ended.compareAndSet(false, true)) {
+    /** Leaves the queue, and releases a lease that was handed over too late. Returns false if the wait had ended before. */
+    private boolean endWait() {
+        if (!hasWaitEnded.compareAndSet(false, true)) {
             return false;
         }
         cancelTimersIfEnded();
         FullHeap.get(steps::leave).ifPresent(AsyncAcquire::releaseUnused);
-        activityEnded();
+        partFinished();
         return true;
     }
 
+    private void partFinished() {
+        if (unfinishedParts.decrementAndGet() == 0) {
+            calls.lifecycle().callEnded(this);
+        }
+    }
+
+    /** Another thread may end the wait while a timer is being set. So this is also called after each new timer. */
     private void cancelTimersIfEnded() {
-        if (ended.get()) {
-            timeout.cancel();
-            nextRun.cancel();
+        if (hasWaitEnded.get()) {
+            deadlineTimer.cancel();
+            pauseTimer.cancel();
         }
     }
 }
