@@ -133,7 +133,7 @@ final class VirtualTime {
 
     LockClock.Scheduled schedule(Duration delay, Runnable task) {
         return locked(() -> {
-            long nanos = Math.min(Math.max(0, Checks.saturatedNanos(delay)), Long.MAX_VALUE - now);
+            long nanos = Math.clamp(Checks.saturatedNanos(delay), 0, Long.MAX_VALUE - now);
             Event event = new Event(now + nanos, ++lastSequence, task);
             events.add(event);
             return () -> locked(() -> events.remove(event));

@@ -40,11 +40,9 @@ public final class DefaultLeases implements Leases {
 
     @Override
     public void close() {
-        List<LeaseHandle> reversed = new ArrayList<>(leases);
-        Collections.reverse(reversed);
-        severalLocks.release(reversed);
+        severalLocks.release(leases.reversed());
         List<LeaseLostException> losses = new ArrayList<>();
-        for (LeaseHandle lease : reversed) {
+        for (LeaseHandle lease : leases.reversed()) {
             try {
                 lease.throwIfLost();
             } catch (LeaseLostException e) {
@@ -52,8 +50,8 @@ public final class DefaultLeases implements Leases {
             }
         }
         if (!losses.isEmpty()) {
-            LeaseLostException first = losses.get(0);
-            losses.subList(1, losses.size()).forEach(first::addSuppressed);
+            LeaseLostException first = losses.removeFirst();
+            losses.forEach(first::addSuppressed);
             throw first;
         }
     }

@@ -46,7 +46,7 @@ public final class BatchedRequest<C, R> {
 
     /** Returns the deadline of a batch, which must not end before any of its requests. */
     public static Deadline latestDeadline(List<? extends BatchedRequest<?, ?>> requests) {
-        Deadline latest = requests.get(0).deadline();
+        Deadline latest = requests.getFirst().deadline();
         for (BatchedRequest<?, ?> request : requests) {
             latest = latest.nanos() - request.deadline().nanos() > 0 ? latest : request.deadline();
         }

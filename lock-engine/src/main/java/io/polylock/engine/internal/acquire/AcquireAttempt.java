@@ -101,24 +101,29 @@ public final class AcquireAttempt {
         if (acquisition instanceof Acquisition.Granted || obstacle != Obstacle.OWN_REQUEST) {
             firstConnection.answered();
         }
-        if (acquisition instanceof Acquisition.Granted granted) {
-            if (Thread.currentThread().isInterrupted()) {
-                var _ = leaseFactory.releaseOrUndo(context.blockingSender(), slot, request);
-                Interrupts.check("during the request for", name);
+        return switch (acquisition) {
+            case Acquisition.Granted(var fencingToken) -> {
+                if (Thread.currentThread().isInterrupted()) {
+                    var _ = leaseFactory.releaseOrUndo(context.blockingSender(), slot, request);
+                    Interrupts.check("during the request for", name);
+                }
+                yield toLease.apply(fencingToken);
             }
-            return toLease.apply(granted.fencingToken());
-        }
-        Interrupts.check("during the request for", name);
-        Optional<Duration> freeIn = ((Acquisition.Contended) acquisition).freeIn();
-        boolean isFull = slot.isRead() && freeIn.equals(Optional.of(ReadLeases.RETRY_WHEN_FULL));
+            case Acquisition.Contended(var freeIn) -> {
+                Interrupts.check("during the request for", name);
+                yield new AttemptResult.Contended(freeIn, obstacleAfterAnswer(slot, freeIn, obstacle));
+            }
+        };
+    }
+
+    private Obstacle obstacleAfterAnswer(Slot slot, Optional<Duration> freeIn, Obstacle expected) {
         boolean isForeign = context.feature(ReleaseSignals.class)
                 .filter(signals -> signals.hasForeignHolder(slot.storedName()))
                 .isPresent();
-        return new AttemptResult.Contended(
-                freeIn,
-                isFull
-                        ? Obstacle.READER_LIMIT
-                        : isForeign && obstacle == Obstacle.OTHER_OWNER ? Obstacle.FOREIGN_OWNER : obstacle);
+        if (slot.isRead() && freeIn.equals(Optional.of(ReadLeases.RETRY_WHEN_FULL))) {
+            return Obstacle.READER_LIMIT;
+        }
+        return isForeign && expected == Obstacle.OTHER_OWNER ? Obstacle.FOREIGN_OWNER : expected;
     }
 
     private AttemptResult failed(Slot slot, LockRequest request, LockBackendException failure)

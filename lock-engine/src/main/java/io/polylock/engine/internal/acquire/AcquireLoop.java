@@ -139,24 +139,31 @@ public final class AcquireLoop implements AcquireSteps {
     }
 
     private Optional<LeaseHandle> answered(AttemptResult result, Duration timeLimit, long start) {
-        if (result instanceof AttemptResult.Failed failed) {
-            waitQueues.attemptEnded(
-                    waiter, failed.after(context.nanoTime() - start, timeLimit, context.answerWithin()));
-            failed.throwIfRefused();
-            return Optional.empty();
-        }
-        waitQueues.attemptEnded(waiter, result);
-        if (result instanceof AttemptResult.Acquired acquired) {
-            return Optional.of(acquired.lease());
-        }
-        AttemptResult.Contended contended = (AttemptResult.Contended) result;
-        hasMetOtherOwner |= contended.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
-        Optional<Duration> freeIn = contended.freeIn();
-        publishContended(freeIn);
-        if (freeIn.isEmpty() && !waiter.slot().isRead()) {
+        return switch (result) {
+            case AttemptResult.Acquired(var lease) -> {
+                waitQueues.attemptEnded(waiter, result);
+                yield Optional.of(lease);
+            }
+            case AttemptResult.Contended contended -> {
+                contended(contended);
+                yield Optional.empty();
+            }
+            case AttemptResult.Failed failed -> {
+                waitQueues.attemptEnded(
+                        waiter, failed.after(context.nanoTime() - start, timeLimit, context.answerWithin()));
+                failed.throwIfRefused();
+                yield Optional.empty();
+            }
+        };
+    }
+
+    private void contended(AttemptResult.Contended answer) {
+        waitQueues.attemptEnded(waiter, answer);
+        hasMetOtherOwner |= answer.obstacle() != AttemptResult.Obstacle.OWN_REQUEST;
+        publishContended(answer.freeIn());
+        if (answer.freeIn().isEmpty() && !waiter.slot().isRead()) {
             context.feature(ReadLeases.class).ifPresent(this::startHoldingBack);
         }
-        return Optional.empty();
     }
 
     /**

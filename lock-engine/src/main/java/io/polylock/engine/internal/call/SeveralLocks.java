@@ -19,7 +19,6 @@ import io.polylock.spi.LockClock;
 import io.polylock.spi.LockName;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -77,8 +76,7 @@ public final class SeveralLocks {
             leases.forEach(LeaseHandle::requireHeld);
             return leases;
         } catch (InterruptedException | RuntimeException | Error e) {
-            Collections.reverse(leases);
-            releaseUnused(leases, context.answerWithin());
+            releaseUnused(leases.reversed(), context.answerWithin());
             throw e;
         }
     }
@@ -95,7 +93,7 @@ public final class SeveralLocks {
         leases.addAll(round.kept());
         releaseUnused(round.unused(), time.remaining());
         time.roundEnded(round);
-        Interrupts.check("during the request for", next.get(0).name());
+        Interrupts.check("during the request for", next.getFirst().name());
         if (round.missed().isPresent()
                 && round.missed().get() instanceof AttemptResult.Failed failed
                 && (failed.failure().outcome() == Outcome.REFUSED || (mayBlameStore && time.isNearlyOver()))) {
@@ -153,7 +151,7 @@ public final class SeveralLocks {
     /** Returns false if an answer is missing. */
     private boolean releaseAndAwait(List<LeaseHandle> released, Duration longest) {
         if (released.size() == 1) {
-            return released.get(0).release() != ReleaseOutcome.UNKNOWN;
+            return released.getFirst().release() != ReleaseOutcome.UNKNOWN;
         }
         List<CompletableFuture<ReleaseOutcome>> outcomes =
                 released.stream().map(LeaseHandle::startRelease).toList();

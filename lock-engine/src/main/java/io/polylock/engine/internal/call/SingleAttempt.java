@@ -49,14 +49,13 @@ public final class SingleAttempt implements AcquireSteps {
 
     /** Returns the lease of a search that has ended, or empty if other owners hold the lock. */
     static Optional<LeaseHandle> lease(LockName name, AttemptResult result) {
-        if (result instanceof AttemptResult.Failed failed) {
-            throw failed.failure();
-        }
-        if (result instanceof AttemptResult.Contended contended
-                && contended.obstacle() == AttemptResult.Obstacle.OWN_REQUEST) {
-            throw TimeoutReason.heldByOwnRequest(name);
-        }
-        return result instanceof AttemptResult.Acquired acquired ? Optional.of(acquired.lease()) : Optional.empty();
+        return switch (result) {
+            case AttemptResult.Acquired(var lease) -> Optional.of(lease);
+            case AttemptResult.Contended(var _, var obstacle)
+            when obstacle == AttemptResult.Obstacle.OWN_REQUEST -> throw TimeoutReason.heldByOwnRequest(name);
+            case AttemptResult.Contended _ -> Optional.empty();
+            case AttemptResult.Failed(var failure, var _) -> throw failure;
+        };
     }
 
     @Override

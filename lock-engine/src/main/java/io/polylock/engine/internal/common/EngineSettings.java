@@ -82,6 +82,6 @@ public record EngineSettings(
 
     /** The drift for a TTL in nanoseconds, rounded up. */
     public long driftNanos(Duration ttl) {
-        return -Math.floorDiv(-ttl.toNanos() * drift.permille, 1_000) + drift.fixed.toNanos();
+        return Math.ceilDiv(ttl.toNanos() * drift.permille, 1_000) + drift.fixed.toNanos();
     }
 }

@@ -44,7 +44,7 @@ final class TimerThread {
     }
 
     synchronized LockClock.Scheduled after(Duration delay, Runnable action) {
-        long nanos = Math.max(0, Math.min(Checks.saturatedNanos(delay), LONGEST_DELAY_NANOS));
+        long nanos = Math.clamp(Checks.saturatedNanos(delay), 0, LONGEST_DELAY_NANOS);
         DueTask task = new DueTask(clock.nanoTime() + nanos, ++lastSequence, action);
         if (!closed) {
             if (thread.isEmpty()) {

@@ -36,7 +36,7 @@ public record Validity(long startNanos, long startMicros, long lengthNanos, long
     long unseenNanos(LockClock clock) {
         // Rounding to microseconds makes two equal readings differ by up to 1.
         long lead = wallClockLeadMicros(clock) - 1;
-        return Math.max(0, Math.min(lead, Long.MAX_VALUE / 2_000)) * 1_000;
+        return Math.clamp(lead, 0, Long.MAX_VALUE / 2_000) * 1_000;
     }
 
     private long wallClockLeadMicros(LockClock clock) {

@@ -117,15 +117,18 @@ public final class LeaseReleaser implements ActiveLease.Releaser {
             }
             throw e;
         }
-        if (acquisition instanceof Acquisition.Granted granted) {
-            // Published before the event about the next lease, so that listeners get both in order.
-            lease.publishReleased(ReleaseOutcome.RELEASED);
-            startNextLease(lease, nextWaiter, new Grant(nextWaiter.slot(), request, granted.fencingToken(), validity));
-            return Ownership.HELD;
-        }
-        waitQueues.cancelHandover(nextWaiter);
-        boolean hasOtherOwner = ((Acquisition.Contended) acquisition).freeIn().isPresent();
-        return hasOtherOwner ? Ownership.OTHER_OWNER : Ownership.ABSENT;
+        return switch (acquisition) {
+            case Acquisition.Granted(var fencingToken) -> {
+                // Published before the event about the next lease, so that listeners get both in order.
+                lease.publishReleased(ReleaseOutcome.RELEASED);
+                startNextLease(lease, nextWaiter, new Grant(nextWaiter.slot(), request, fencingToken, validity));
+                yield Ownership.HELD;
+            }
+            case Acquisition.Contended(var freeIn) -> {
+                waitQueues.cancelHandover(nextWaiter);
+                yield freeIn.isPresent() ? Ownership.OTHER_OWNER : Ownership.ABSENT;
+            }
+        };
     }
 
     private void startNextLease(ActiveLease ended, Waiter nextWaiter, Grant grant) {

@@ -107,11 +107,12 @@ final class PermitCall implements AcquireSteps {
     private Optional<LeaseHandle> searchEnded(AttemptResult result) {
         phase = Phase.WAITING;
         queues.searchTook(now() - searchStartNanos);
-        if (result instanceof AttemptResult.Acquired acquired) {
-            return Optional.of(acquired.lease());
-        }
-        if (result instanceof AttemptResult.Failed failed) {
-            failed.throwIfRefused();
+        switch (result) {
+            case AttemptResult.Acquired(var lease) -> {
+                return Optional.of(lease);
+            }
+            case AttemptResult.Failed failed -> failed.throwIfRefused();
+            case AttemptResult.Contended _ -> {}
         }
         if (waiter.remainingNanos(now()) > 0) {
             queues.join(this, search);

@@ -112,15 +112,17 @@ public final class SlotSearch {
             return Optional.empty();
         }
         pending = Optional.empty();
-        AttemptResult result = attempt.rest().run();
-        if (result instanceof Contended answer) {
-            if (asking) {
-                missed(next, answer);
+        return switch (attempt.rest().run()) {
+            case AttemptResult.Acquired acquired -> Optional.of(acquired);
+            case AttemptResult.Failed failed -> Optional.of(failed(failed));
+            case Contended answer -> {
+                if (asking) {
+                    missed(next, answer);
+                }
+                asking = false;
+                yield hasNext() ? Optional.empty() : Optional.of(exhausted());
             }
-            asking = false;
-            return hasNext() ? Optional.empty() : Optional.of(exhausted());
-        }
-        return Optional.of(result instanceof AttemptResult.Failed failed ? failed(failed) : result);
+        };
     }
 
     public boolean isPending() {

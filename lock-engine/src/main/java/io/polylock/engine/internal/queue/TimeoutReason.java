@@ -41,14 +41,19 @@ public final class TimeoutReason {
      * failure of the store.
      */
     public void add(AttemptResult result) {
-        if (result instanceof AttemptResult.Contended answer) {
-            seenHeld = true;
-            freeIn = answer.freeIn();
-            obstacle = answer.obstacle();
-            failed = Optional.empty();
-        } else if (result instanceof AttemptResult.Failed last
-                && (last.evidence() == Evidence.STRONG || !isStoreAtFault())) {
-            failed = Optional.of(last);
+        switch (result) {
+            case AttemptResult.Contended answer -> {
+                seenHeld = true;
+                freeIn = answer.freeIn();
+                obstacle = answer.obstacle();
+                failed = Optional.empty();
+            }
+            case AttemptResult.Failed last -> {
+                if (last.evidence() == Evidence.STRONG || !isStoreAtFault()) {
+                    failed = Optional.of(last);
+                }
+            }
+            case AttemptResult.Acquired _ -> {}
         }
     }
 

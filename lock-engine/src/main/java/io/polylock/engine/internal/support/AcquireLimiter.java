@@ -31,7 +31,7 @@ public final class AcquireLimiter {
 
     /** The number of connections that {@link #forPool} does not reserve. */
     public static int unreserved(int connections) {
-        int reserved = Math.min(MOST_RESERVED, Math.max(1, connections / 4));
+        int reserved = Math.clamp(connections / 4, 1, MOST_RESERVED);
         return Math.max(1, connections - reserved);
     }
 

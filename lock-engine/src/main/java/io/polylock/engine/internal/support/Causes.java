@@ -26,7 +26,7 @@ public record Causes(List<Throwable> chain) {
     }
 
     public Throwable root() {
-        return chain.get(chain.size() - 1);
+        return chain.getLast();
     }
 
     /** The root, or else the failures that it collects, on two levels: a quorum has one for each node, and a client one for each address. */
