@@ -39,16 +39,23 @@ import java.util.function.Supplier;
  * A backend that keeps locks in a {@link MemoryStore} of the JVM. It is meant for unit tests of applications, and
  * implements all features as an example for authors of backends. {@code LockManager.open("memory:name")} opens such a
  * backend. All open backends with the same name share a store. Thread-safe.
+ *
+ * <p>Each request first passes the {@linkplain MemoryStore.Network simulated network}, which may refuse it, lose it or lose its
+ * answer. The store then applies it in one atomic step. If that frees a lock, the store signals a backend that waits for it.
  */
 public final class MemoryLockBackend implements LockBackend {
 
+    /** The time that another manager needs to ask for a lock after it was signalled. */
     private static final Duration TIME_TO_ASK = Duration.ofMillis(5);
+
+    /** An owner hint is compared as a prefix, so the empty one matches each holder. */
+    private static final String ANY_OWNER = "";
 
     private final MemoryStore store;
     private final Runnable whenClosed;
-    private final Features features = new Features();
+    private final BlockingFeatures features = new BlockingFeatures();
     private final ReadLeases readers = ReadLeases.of(this, this::holdBackReaders);
-    private final Async async = new Async();
+    private final AsyncFeatures async = new AsyncFeatures();
     private volatile boolean closed;
 
     MemoryLockBackend(MemoryStore store, Runnable whenClosed) {
@@ -72,29 +79,19 @@ public final class MemoryLockBackend implements LockBackend {
 
     @Override
     public Acquisition tryAcquire(LockRequest request) {
-        return send(() -> store.signals().ask(request.name().value(), this, () -> acquire(request)));
-    }
-
-    private Acquisition acquire(LockRequest request) {
-        return request.isRead()
-                ? signalIfGroupChanges(request.name(), () -> store.records().acquireRead(request))
-                : store.records().acquire(request);
+        return overNetwork(() -> store.signals().ask(request.name().value(), this, () -> acquireInStore(request)));
     }
 
     @Override
     public Ownership renew(LockRequest request) {
-        return send(() -> store.records().renew(request));
+        return overNetwork(() -> store.records().renew(request));
     }
 
     @Override
     public Ownership release(LockRequest request) {
-        return send(() -> request.isRead()
+        return overNetwork(() -> request.isRead()
                 ? signalIfGroupChanges(request.name(), () -> store.records().release(request))
                 : signalIfReleased(request.name(), store.records().release(request)));
-    }
-
-    private void holdBackReaders(LockRequest request) {
-        boolean _ = send(() -> store.records().holdBackReaders(request));
     }
 
     @Override
@@ -115,7 +112,18 @@ public final class MemoryLockBackend implements LockBackend {
         return "memory";
     }
 
-    private <T> T send(Supplier<T> operation) {
+    private Acquisition acquireInStore(LockRequest request) {
+        return request.isRead()
+                ? signalIfGroupChanges(request.name(), () -> store.records().acquireRead(request))
+                : store.records().acquire(request);
+    }
+
+    private void holdBackReaders(LockRequest request) {
+        boolean _ = overNetwork(() -> store.records().holdBackReaders(request));
+    }
+
+    /** Applies an operation and returns its answer, as far as the simulated network lets them through. */
+    private <T> T overNetwork(Supplier<T> operation) {
         if (closed) {
             throw new IllegalStateException("the memory backend is closed");
         }
@@ -137,7 +145,10 @@ public final class MemoryLockBackend implements LockBackend {
         return ownership;
     }
 
-    /** Signals all subscribers if the operation starts or ends a group of readers. */
+    /**
+     * If the operation starts or ends a group of readers, all subscribers are signalled, because several of them may get the lock
+     * now. The signal is sent outside the monitor of the records.
+     */
     private <T> T signalIfGroupChanges(LockName name, Supplier<T> operation) {
         MemoryRecords records = store.records();
         T answer;
@@ -157,8 +168,8 @@ public final class MemoryLockBackend implements LockBackend {
         return new LockBackendException(Outcome.UNKNOWN, "no answer from the memory store");
     }
 
-    /** Returns stages that are complete, because the store does not wait. */
-    private final class Async implements AsyncRequests, AsyncQuorumMember {
+    /** The requests that return a stage. The store never waits, so each runs at once, and its stage is already complete. */
+    private final class AsyncFeatures implements AsyncRequests, AsyncQuorumMember {
 
         @Override
         public LockBackend backend() {
@@ -194,15 +205,17 @@ public final class MemoryLockBackend implements LockBackend {
         @Override
         public CompletionStage<Optional<String>> exchangeSettings(
                 String settings, Duration ttl, Duration answerWithin) {
-            return Futures.of(() -> send(() -> store.records().exchangeSettings(settings, ttl)));
+            return Futures.of(() -> overNetwork(() -> store.records().exchangeSettings(settings, ttl)));
         }
     }
 
-    private final class Features implements Fencing, Handover, BatchRenewal, ReleaseSignals, Inspection, QuorumMember {
+    /** The optional features whose methods return the answer itself. */
+    private final class BlockingFeatures
+            implements Fencing, Handover, BatchRenewal, ReleaseSignals, Inspection, QuorumMember {
 
         @Override
         public Acquisition handOver(OwnerToken giver, LockRequest heir) {
-            return send(() -> store.records().handOver(giver, heir));
+            return overNetwork(() -> store.records().handOver(giver, heir));
         }
 
         @Override
@@ -220,10 +233,10 @@ public final class MemoryLockBackend implements LockBackend {
 
         @Override
         public Subscription watch(LockName name, SignalListener listener, Duration answerWithin) {
-            return send(() -> subscribe(name, listener));
+            return overNetwork(() -> subscribe(name, listener));
         }
 
-        /** Creates no subscription if its confirmation would be lost. */
+        /** If the confirmation would be lost, nobody could close the subscription. So none is created. */
         private Subscription subscribe(LockName name, SignalListener listener) {
             if (store.network() == MemoryStore.Network.LOSES_REPLIES) {
                 throw noAnswer();
@@ -233,13 +246,14 @@ public final class MemoryLockBackend implements LockBackend {
 
         @Override
         public Optional<Duration> leftToOthers(LockName name) {
-            return othersWait(name) ? Optional.of(TIME_TO_ASK) : Optional.empty();
+            return hasOtherSubscriber(name) ? Optional.of(TIME_TO_ASK) : Optional.empty();
         }
 
+        /** If the signalled manager has not taken the lock, signals the next one. */
         @Override
         public boolean passOn(LockName name, Duration answerWithin) {
-            return send(() -> {
-                boolean isNeeded = othersWait(name)
+            return overNetwork(() -> {
+                boolean isNeeded = hasOtherSubscriber(name)
                         && store.records().inspect(name.value()).isEmpty();
                 if (isNeeded) {
                     store.signals().released(name.value(), MemoryLockBackend.this);
@@ -248,28 +262,28 @@ public final class MemoryLockBackend implements LockBackend {
             });
         }
 
-        private boolean othersWait(LockName name) {
+        private boolean hasOtherSubscriber(LockName name) {
             return store.signals().hasOtherThan(name.value(), MemoryLockBackend.this);
         }
 
         @Override
         public Optional<Holder> inspect(LockName name, Duration answerWithin) {
-            return send(() -> store.records().inspect(name.value()));
+            return overNetwork(() -> store.records().inspect(name.value()));
         }
 
         @Override
         public Page list(Optional<String> after, int limit, Duration answerWithin) {
-            return send(() -> store.records().list(after, limit));
+            return overNetwork(() -> store.records().list(after, limit));
         }
 
         @Override
         public Optional<Holder> revoke(LockName name, Duration answerWithin) {
-            return revokeIfHeldBy(name, "", answerWithin);
+            return revokeIfHeldBy(name, ANY_OWNER, answerWithin);
         }
 
         @Override
         public Optional<Holder> revokeIfHeldBy(LockName name, String ownerHint, Duration answerWithin) {
-            return send(() -> {
+            return overNetwork(() -> {
                 Optional<Holder> holder =
                         signalIfGroupChanges(name, () -> store.records().revoke(name.value(), ownerHint));
                 holder.ifPresent(revoked -> store.signals().released(name.value(), MemoryLockBackend.this));
@@ -279,22 +293,22 @@ public final class MemoryLockBackend implements LockBackend {
 
         @Override
         public Vote.Join join(LockRequest request, Optional<OwnerToken> giver) {
-            return send(() -> store.records().join(request, giver));
+            return overNetwork(() -> store.records().join(request, giver));
         }
 
         @Override
         public Vote.Confirmation confirm(LockRequest request, String incarnation, long token, Duration maxSkew) {
-            return send(() -> store.records().confirm(request, incarnation, token, maxSkew));
+            return overNetwork(() -> store.records().confirm(request, incarnation, token, maxSkew));
         }
 
         @Override
         public Memory memory(Duration answerWithin) {
-            return send(() -> store.records().memory());
+            return overNetwork(() -> store.records().memory());
         }
 
         @Override
         public Memory vouch(Duration answerWithin) {
-            return send(() -> store.records().vouch());
+            return overNetwork(() -> store.records().vouch());
         }
     }
 }

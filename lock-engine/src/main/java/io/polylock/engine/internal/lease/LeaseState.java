@@ -260,6 +260,10 @@ public final class LeaseState {
         }
     }
 
+    synchronized void cancelNextRenewal() {
+        nextRenewal.cancel();
+    }
+
     /**
      * The TTL of a renewal. It covers the rest of the minimum hold, but no more, so that the lock of a process that ends
      * after its minimum hold is soon free.

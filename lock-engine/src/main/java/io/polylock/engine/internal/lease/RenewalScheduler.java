@@ -33,31 +33,34 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renews leases for as long as they are held and the application has a reference to them. Thread-safe; requests run
- * outside its monitor.
+ * Renews leases for as long as they are held and the application has a reference to them. Thread-safe; requests run outside its
+ * monitor.
  *
  * <ol>
- *   <li>{@link #schedule} adds a lease to a batch of leases with similar TTLs that are due at about the same time.
- *   <li>When the batch is due, the timer passes the leases of each server to a queue of that server.
- *   <li>{@link LeaseRenewer} sends the renewals with a long timeout, in one request for several leases if the store can do that.
- *   <li>A lease without an answer after the usual timeout gets further renewals with that limit, on other threads. So does a lease
- *       that has waited in its queue for half of its remaining time. Not earlier, because a slow database would keep its row locked.
- *   <li>A renewed lease is scheduled again. After a failure a lease is scheduled sooner, until its validity ends.
+ *   <li>{@link #schedule} adds a lease to a <em>batch</em> of leases with similar TTLs that are due at about the same time.
+ *   <li>When the batch is due, the timer runs {@link #startBatch}, which passes each lease to a {@link RenewalQueue} of its server.
+ *   <li>A thread of that queue runs {@link #renew}. It lets {@link LeaseRenewer} send the renewals, in one request if the store can
+ *       do that.
+ *   <li>A renewed lease is scheduled again. After a failure, {@link #retryFailed} schedules it sooner, until its validity ends.
  * </ol>
  *
- * <p>Due times are rounded down to multiples of a tenth of the renewal interval, so that leases share batches. The
- * multiples start at a random time in each manager, which spreads the load on the store.
+ * <p>A renewal has a long timeout, so that a slow store can still answer it. But its connection may be dead, or its queue may be
+ * stuck. So {@link #scheduleBackup} plans a <em>backup</em> for each such renewal, which has the usual timeout and runs on other
+ * threads. It is due when the request has had no answer for the usual timeout, or when the lease has waited in its queue for half
+ * of its remaining time. An earlier backup would only keep the row of the lock busy in a slow database.
  */
 public final class RenewalScheduler {
 
     /**
-     * Divides the size of a batch after an unknown outcome, because one lease, such as one with a locked row, may have failed them
-     * all. The validity allows few attempts, so two failures already turn 256 leases into single ones.
+     * If a request has an unknown outcome, one of its leases may be the cause, such as one with a locked row. So the next requests
+     * are smaller by this factor. The validity allows few attempts, so two failures already turn 256 leases into single ones.
      */
     private static final int SPLIT = 16;
 
     private final EngineContext context;
     private final LeaseRenewer leaseRenewer;
+
+    /** Random for each manager, so that the renewals of different managers do not reach the store at the same time. */
     private final long roundingOffset;
 
     /**
@@ -67,14 +70,16 @@ public final class RenewalScheduler {
     @GuardedBy("this")
     private final Map<BatchKey, Set<ActiveLease>> batches = new HashMap<>();
 
+    /** The thread pools, by server and name. */
     @GuardedBy("this")
     private final Map<List<Object>, Executor> pools = new HashMap<>();
 
+    /** The queues, by their pool and the properties that leases need in common to share a request. */
     @GuardedBy("this")
     private final Map<List<Object>, RenewalQueue> queues = new HashMap<>();
 
     /** The leases whose renewal with a long timeout is queued or in flight. */
-    private final Set<ActiveLease> awaited = ConcurrentHashMap.newKeySet();
+    private final Set<ActiveLease> withLongRenewal = ConcurrentHashMap.newKeySet();
 
     /**
      * The common properties of the leases of a batch.
@@ -123,41 +128,34 @@ public final class RenewalScheduler {
                 context.clock().random().nextLong(Duration.ofDays(1).toNanos());
     }
 
+    // Planning a renewal
+
     /**
      * Schedules the next renewal of a lease. The interval counts from the start of the last confirmed request, as the validity does.
      * So the renewal is due at once after a slow answer, and also after a step of the wall clock.
      */
     public void schedule(ActiveLease lease) {
-        scheduleWith(lease, key(lease, dueNanos(lease), leaseRenewer.maxBatch(lease)));
+        scheduleIn(lease, batchKey(lease, dueNanos(lease), leaseRenewer.maxBatch(lease)));
     }
 
-    private BatchKey key(ActiveLease lease, long dueNanos, int maxSize) {
+    private BatchKey batchKey(ActiveLease lease, long dueNanos, int maxSize) {
         return new BatchKey(lease.slot().mode(), magnitude(leaseRenewer.intervalNanos(lease)), dueNanos, maxSize);
     }
 
+    /** Rounds the time of the next renewal down, by up to a tenth of the interval, so that leases share batches. */
     private long dueNanos(ActiveLease lease) {
         long interval = leaseRenewer.intervalNanos(lease);
-        long step = Math.max(1, (long)
+        long roundingStep = Math.max(1, (long)
                 (Long.highestOneBit(interval) * context.settings().renewal().jitter()));
         long latest = lease.state().validityStartNanos() + (lease.state().hasSeenClockStep() ? 0 : interval);
-        return latest - Math.floorMod(latest - roundingOffset, step);
+        return latest - Math.floorMod(latest - roundingOffset, roundingStep);
     }
 
     private boolean isDue(ActiveLease lease) {
         return dueNanos(lease) - context.nanoTime() <= 0;
     }
 
-    void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
-        long now = context.nanoTime();
-        EngineSettings.Renewal settings = context.settings().renewal();
-        for (ActiveLease lease : leases) {
-            Duration delay =
-                    Durations.min(lease.state().ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
-            scheduleWith(lease, key(lease, now + delay.toNanos(), maxBatch));
-        }
-    }
-
-    private void scheduleWith(ActiveLease lease, BatchKey key) {
+    private void scheduleIn(ActiveLease lease, BatchKey key) {
         lease.state().setNextRenewal(() -> addToBatch(lease, key));
     }
 
@@ -167,6 +165,7 @@ public final class RenewalScheduler {
         return () -> removeFromBatch(lease, batch);
     }
 
+    /** Creates an empty batch, and sets its timer. */
     private Set<ActiveLease> newBatch(BatchKey key) {
         // The task runs again after an OutOfMemoryError, and must not lose the leases that it has taken.
         List<ActiveLease> taken = new ArrayList<>();
@@ -183,36 +182,18 @@ public final class RenewalScheduler {
         return batches.size();
     }
 
-    private void startBatch(BatchKey key, List<ActiveLease> leasesByLock) {
-        takeBatch(key, leasesByLock);
+    // On the timer
+
+    private void startBatch(BatchKey key, List<ActiveLease> leases) {
+        takeBatch(key, leases);
         if (key.mode == LockMode.READ) {
-            // The readers of a lock go into the same request, which then rewrites their group once.
-            leasesByLock.sort(
-                    Comparator.comparing(lease -> lease.request().name().value()));
+            // Sorting puts the readers of a lock into the same request, which then rewrites their group only once.
+            leases.sort(Comparator.comparing(lease -> lease.request().name().value()));
         }
-        Map<String, List<ActiveLease>> byServer = leasesByLock.stream()
+        Map<String, List<ActiveLease>> byServer = leases.stream()
                 .collect(Collectors.groupingBy(
                         lease -> context.store().serverOf(lease.request().name())));
-        byServer.forEach((server, due) -> {
-            Map<TimeLimit, List<ActiveLease>> byTimeLimit = new EnumMap<>(TimeLimit.class);
-            for (ActiveLease lease : due) {
-                TimeLimit timeLimit = awaited.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL;
-                byTimeLimit.computeIfAbsent(timeLimit, _ -> new ArrayList<>()).add(lease);
-            }
-            scheduleNextAttempt(
-                    byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()),
-                    key.maxSize,
-                    lease -> Math.min(lease.state().remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease)));
-            byTimeLimit.forEach((timeLimit, leases) -> startRequests(queue(server, key, timeLimit), leases));
-        });
-    }
-
-    /** Plans another renewal in case the present one gets no answer in time. An answer cancels it, by scheduling the regular one. */
-    private void scheduleNextAttempt(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> delay) {
-        leases.stream().mapToLong(delay).min().ifPresent(nanos -> {
-            BatchKey next = key(leases.get(0), context.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
-            leases.forEach(lease -> scheduleWith(lease, next));
-        });
+        byServer.forEach((server, due) -> startOnServer(server, key, due));
     }
 
     private synchronized void takeBatch(BatchKey key, List<ActiveLease> taken) {
@@ -224,6 +205,18 @@ public final class RenewalScheduler {
         }
     }
 
+    /** A lease gets a renewal with the long timeout, unless it still waits for one. Then this renewal is the backup. */
+    private void startOnServer(String server, BatchKey key, List<ActiveLease> due) {
+        Map<TimeLimit, List<ActiveLease>> byTimeLimit = new EnumMap<>(TimeLimit.class);
+        for (ActiveLease lease : due) {
+            TimeLimit timeLimit = withLongRenewal.add(lease) ? TimeLimit.LONG : TimeLimit.USUAL;
+            byTimeLimit.computeIfAbsent(timeLimit, _ -> new ArrayList<>()).add(lease);
+        }
+        scheduleBackup(byTimeLimit.getOrDefault(TimeLimit.LONG, List.of()), key.maxSize, this::patienceInQueueNanos);
+        byTimeLimit.forEach((timeLimit, leases) -> startRequests(queueFor(server, key, timeLimit), leases));
+    }
+
+    /** Queues leases, and starts one task for each request that they need. */
     private void startRequests(RenewalQueue queue, List<ActiveLease> leases) {
         queue.waiting().addAll(leases);
         for (int left = leases.size(); left > 0; left -= queue.maxBatch()) {
@@ -234,27 +227,17 @@ public final class RenewalScheduler {
                 SafeLog.log(Level.DEBUG, "leases are not renewed, because the manager is closed");
             } catch (RuntimeException | Error noThread) {
                 List<ActiveLease> unsent = queue.takeInto(new ArrayList<>());
-                stopAwaiting(unsent, queue);
+                longRenewalsEnded(unsent, queue);
                 scheduleRetries(unsent, queue.maxBatch());
             }
         }
     }
 
     /**
-     * Records that the renewals with the long timeout have ended. This comes before the next ones are scheduled, because those may be
-     * due at once and would get only the usual timeout.
+     * Returns the queue for a batch. Each server and each size of timeout has its own threads, so that slow requests of one kind
+     * cannot delay other leases until they expire.
      */
-    private void stopAwaiting(List<ActiveLease> leases, RenewalQueue queue) {
-        if (queue.timeLimit() == TimeLimit.LONG) {
-            leases.forEach(awaited::remove);
-        }
-    }
-
-    /**
-     * Returns the queue for a batch. Each server and each size of timeout has its own threads, and so have readers that a backend
-     * renews one by one. Slow requests of one kind then cannot delay other leases until they expire.
-     */
-    private synchronized RenewalQueue queue(String server, BatchKey key, TimeLimit timeLimit) {
+    private synchronized RenewalQueue queueFor(String server, BatchKey key, TimeLimit timeLimit) {
         int magnitude =
                 Math.min(key.intervalMagnitude, magnitude(context.answerWithin().toNanos()));
         String name = "renewal-" + (timeLimit == TimeLimit.USUAL ? "repeated-" : "") + magnitude;
@@ -266,6 +249,8 @@ public final class RenewalScheduler {
                 _ -> new RenewalQueue(threads, timeLimit, key.maxSize, new LinkedBlockingQueue<>()));
     }
 
+    // On a thread of a queue
+
     /**
      * Renews the leases in one request for each magnitude of their usual timeout. A lease with little remaining time, because of
      * its maximum hold, must not shorten the timeout of the others.
@@ -273,28 +258,30 @@ public final class RenewalScheduler {
     private void renew(List<ActiveLease> leases, RenewalQueue queue) {
         Map<Integer, List<ActiveLease>> byMagnitude = new TreeMap<>();
         for (ActiveLease lease : leases) {
-            long usual = leaseRenewer.timeLimitNanos(lease);
-            if (usual > 0 && isDue(lease) && !lease.isAbandoned()) {
+            long usualTimeLimit = leaseRenewer.timeLimitNanos(lease);
+            boolean hasTimeLeft = usualTimeLimit > 0;
+            if (hasTimeLeft && isDue(lease) && !lease.isAbandoned()) {
                 byMagnitude
-                        .computeIfAbsent(magnitude(usual), _ -> new ArrayList<>())
+                        .computeIfAbsent(magnitude(usualTimeLimit), _ -> new ArrayList<>())
                         .add(lease);
                 continue;
             }
-            stopAwaiting(List.of(lease), queue);
+            longRenewalsEnded(List.of(lease), queue);
             if (lease.isAbandoned()) {
-                lease.state().setNextRenewal(() -> () -> {});
-                context.warnings()
-                        .warn(
-                                "abandoned",
-                                "the lease on lock '" + lease.slot().lockName()
-                                        + "' is not renewed any more, because the"
-                                        + " application has no reference to it; close every lease, and unlock a Lock"
-                                        + " before its thread ends; to hold a lock for ever, keep its lease in a field, or use DistributedLock.lead");
-            } else if (usual > 0) {
-                schedule(lease); // another request has renewed it meanwhile
+                stopRenewingAbandoned(lease);
+            } else if (hasTimeLeft) {
+                schedule(lease); // Another request has renewed it meanwhile.
             }
         }
         byMagnitude.values().forEach(group -> renewGroup(group, queue));
+    }
+
+    private void stopRenewingAbandoned(ActiveLease lease) {
+        lease.state().cancelNextRenewal();
+        String message = "the lease on lock '" + lease.slot().lockName() + "' is not renewed any more, because the"
+                + " application has no reference to it; close every lease, and unlock a Lock before its thread ends;"
+                + " to hold a lock for ever, keep its lease in a field, or use DistributedLock.lead";
+        context.warnings().warn("abandoned", message);
     }
 
     private void renewGroup(List<ActiveLease> leases, RenewalQueue queue) {
@@ -302,35 +289,57 @@ public final class RenewalScheduler {
             LeaseRenewer.Report report = send(leases, queue);
             report.renewed().forEach(this::schedule);
             report.failure()
-                    .ifPresent(failure ->
-                            repeat(report.failed(), maxBatchAfter(failure, leases.size(), queue.maxBatch()), failure));
+                    .ifPresent(failure -> retryFailed(
+                            report.failed(), maxBatchAfter(failure, leases.size(), queue.maxBatch()), failure));
         } catch (RuntimeException | Error e) {
-            repeat(leases, queue.maxBatch(), e);
+            retryFailed(leases, queue.maxBatch(), e);
         }
     }
 
     private LeaseRenewer.Report send(List<ActiveLease> leases, RenewalQueue queue) {
         try {
             if (queue.timeLimit() == TimeLimit.LONG) {
-                scheduleNextAttempt(
-                        leases,
-                        queue.maxBatch(),
-                        lease -> Math.min(
-                                leaseRenewer.timeLimitNanos(lease),
-                                lease.state().remainingNanos() / 3));
+                scheduleBackup(leases, queue.maxBatch(), this::patienceForAnswerNanos);
             }
             return leaseRenewer.renew(leases, queue.timeLimit());
         } finally {
-            stopAwaiting(leases, queue);
+            longRenewalsEnded(leases, queue);
         }
     }
 
-    private static int maxBatchAfter(LockBackendException failure, int size, int maxBatch) {
-        return failure.outcome() == Outcome.UNKNOWN ? Math.max(1, size / SPLIT) : maxBatch;
+    /**
+     * Records that the renewals with the long timeout have ended. This comes before the next ones are scheduled, because those may be
+     * due at once and would get only the usual timeout.
+     */
+    private void longRenewalsEnded(List<ActiveLease> leases, RenewalQueue queue) {
+        if (queue.timeLimit() == TimeLimit.LONG) {
+            leases.forEach(withLongRenewal::remove);
+        }
+    }
+
+    // Backups and retries
+
+    /**
+     * Plans another renewal for the end of the shortest patience among the leases. A lease has only one planned renewal, so an
+     * answer cancels the backup by scheduling the regular one.
+     */
+    private void scheduleBackup(List<ActiveLease> leases, int maxBatch, ToLongFunction<ActiveLease> patience) {
+        leases.stream().mapToLong(patience).min().ifPresent(nanos -> {
+            BatchKey next = batchKey(leases.getFirst(), context.nanoTime() + nanos, Math.max(1, maxBatch / SPLIT));
+            leases.forEach(lease -> scheduleIn(lease, next));
+        });
+    }
+
+    private long patienceInQueueNanos(ActiveLease lease) {
+        return Math.min(lease.state().remainingNanos() / 2, leaseRenewer.longTimeLimitNanos(lease));
+    }
+
+    private long patienceForAnswerNanos(ActiveLease lease) {
+        return Math.min(leaseRenewer.timeLimitNanos(lease), lease.state().remainingNanos() / 3);
     }
 
     /** Schedules failed renewals again. A lease that another request has renewed meanwhile keeps its regular interval. */
-    private void repeat(List<ActiveLease> failed, int maxBatch, Throwable failure) {
+    private void retryFailed(List<ActiveLease> failed, int maxBatch, Throwable failure) {
         failed.stream().filter(lease -> !isDue(lease)).forEach(this::schedule);
         List<ActiveLease> leases = failed.stream().filter(this::isDue).toList();
         if (leases.isEmpty()) {
@@ -341,8 +350,24 @@ public final class RenewalScheduler {
         context.warnings()
                 .failed(
                         "renewal",
-                        "renewing lock '" + leases.get(0).slot().lockName() + "'" + others + " failed; it is repeated",
+                        "renewing lock '" + leases.getFirst().slot().lockName() + "'" + others
+                                + " failed; it is repeated",
                         failure);
+    }
+
+    /** Schedules renewals after a short delay, in requests of at most {@code maxBatch} leases. */
+    void scheduleRetries(List<ActiveLease> leases, int maxBatch) {
+        long now = context.nanoTime();
+        EngineSettings.Renewal settings = context.settings().renewal();
+        for (ActiveLease lease : leases) {
+            Duration delay =
+                    Durations.min(lease.state().ttl().dividedBy(settings.retriesPerTtl()), settings.maxRetryDelay());
+            scheduleIn(lease, batchKey(lease, now + delay.toNanos(), maxBatch));
+        }
+    }
+
+    private static int maxBatchAfter(LockBackendException failure, int size, int maxBatch) {
+        return failure.outcome() == Outcome.UNKNOWN ? Math.max(1, size / SPLIT) : maxBatch;
     }
 
     /** The exponent of the largest power of two that is not above a positive number. */
