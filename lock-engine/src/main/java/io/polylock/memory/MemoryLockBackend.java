@@ -286,7 +286,7 @@ public final class MemoryLockBackend implements LockBackend {
             return overNetwork(() -> {
                 Optional<Holder> holder =
                         signalIfGroupChanges(name, () -> store.records().revoke(name.value(), ownerHint));
-                holder.ifPresent(revoked -> store.signals().released(name.value(), MemoryLockBackend.this));
+                holder.ifPresent(_ -> store.signals().released(name.value(), MemoryLockBackend.this));
                 return holder;
             });
         }

@@ -203,7 +203,7 @@ final class CheckedManager {
     Optional<CheckedLease> await(CompletableFuture<Lease> future) {
         ModelThread self = schedule.current();
         if (!future.isDone()) {
-            CompletableFuture<Lease> _ = future.whenComplete((lease, failure) -> {
+            CompletableFuture<Lease> _ = future.whenComplete((lease, _) -> {
                 if (lease != null && !schedule.current().name.startsWith(name + " completion")) {
                     schedule.fail("a future was completed on " + schedule.current());
                 }

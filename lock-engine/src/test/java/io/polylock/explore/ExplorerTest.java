@@ -235,14 +235,14 @@ class ExplorerTest {
 
     private static ReleaseSignals signalsThatAreLost(LockBackend backend) {
         RecordingSignalListener unused = new RecordingSignalListener("unused");
-        return (name, listener, answerWithin) ->
+        return (name, _, answerWithin) ->
                 backend.feature(ReleaseSignals.class).orElseThrow().watch(name, unused, answerWithin);
     }
 
     @Test
     void findsAHandOverThatTheStoreDidNotExecute() {
         assertFinds("hand-over without effect", "held, but not in the store", Bounds.ALL_ORDERS, run -> {
-            Handover withoutEffect = (giver, heir) -> new Acquisition.Granted(OptionalLong.of(1L << 52));
+            Handover withoutEffect = (_, _) -> new Acquisition.Granted(OptionalLong.of(1L << 52));
             CheckedManager manager = run.manager(
                     "m",
                     Config.DEFAULT.withBackend(

@@ -451,7 +451,7 @@ final class Schedule {
             violation = "no thread can continue, but these have not ended: "
                     + alive.stream()
                             .map(modelThread -> modelThread.name + " ("
-                                    + modelThread.choices().get(0).description() + ")")
+                                    + modelThread.choices().getFirst().description() + ")")
                             .collect(Collectors.joining(", "));
             end = End.VIOLATED;
         }

@@ -82,7 +82,7 @@ final class ScheduleSearch implements Search {
     public int choose(List<String> options) {
         if (options.size() == 1) {
             lastNode = null;
-            return sleepSet.containsKey(options.get(0)) ? PRUNED : 0;
+            return sleepSet.containsKey(options.getFirst()) ? PRUNED : 0;
         }
         Node node;
         if (depth < nodes.size()) {
@@ -127,7 +127,7 @@ final class ScheduleSearch implements Search {
         lastNode = null;
         sleepSet.clear();
         while (!nodes.isEmpty()) {
-            Node last = nodes.get(nodes.size() - 1);
+            Node last = nodes.getLast();
             if (last.choose(last.chosen + 1)) {
                 return true;
             }

@@ -105,7 +105,7 @@ class VirtualClockTest {
     void aTaskThatWaitsForAPausedThreadDoesNotStopTheClock() {
         var lane = workers.lane("lane", 1);
         lane.execute(() -> {
-            Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> events.add(e.getMessage()));
+            Thread.currentThread().setUncaughtExceptionHandler((_, e) -> events.add(e.getMessage()));
             try {
                 pausedFor(SECOND);
             } catch (InterruptedException e) {
@@ -196,7 +196,7 @@ class VirtualClockTest {
                 return clock.nanoTime();
             });
         }
-        workers.after(SECOND, pauses.get(0)::wake);
+        workers.after(SECOND, pauses.getFirst()::wake);
         assertThat(clock.join(last, LONGEST)).isEqualTo(SECOND.toNanos());
     }
 

@@ -46,7 +46,7 @@ final class Bank {
     record Served(int deposits, int transfers, int overtakers) {}
 
     Bank(long seed, Setup setup) {
-        this.world = new World(seed, dice -> setup);
+        this.world = new World(seed, _ -> setup);
         this.store = MemoryStore.on(world.clock);
         this.safety = new SafetyCheck(world);
         this.clients = IntStream.rangeClosed(1, setup.managers())

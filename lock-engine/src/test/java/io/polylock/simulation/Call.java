@@ -32,11 +32,11 @@ final class Call {
 
     /** The name for the {@link Trace}. */
     String lockName() {
-        return locks.size() == 1 ? locks.get(0) : "";
+        return locks.size() == 1 ? locks.getFirst() : "";
     }
 
     DistributedLock lock() {
-        return client.lock(locks.get(0), terms);
+        return client.lock(locks.getFirst(), terms);
     }
 
     @Override

@@ -166,7 +166,7 @@ final class Caller implements Runnable {
     /** Waits for a future, which another thread may cancel. A slow stage of the application then runs before those of the manager. */
     private <T> T awaitOrGiveUp(Call call, CompletableFuture<T> future) {
         giveUpNowAndThen(call, future, () -> {
-            var _ = future.whenComplete((value, failure) -> world.sleep(dice.millis(0, 0, 5)));
+            var _ = future.whenComplete((_, _) -> world.sleep(dice.millis(0, 0, 5)));
             future.cancel(true);
         });
         return world.await(future);

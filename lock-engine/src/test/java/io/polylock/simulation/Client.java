@@ -69,7 +69,7 @@ final class Client {
                     task.run();
                 }
             });
-            var _ = unless.whenComplete((value, failure) -> timer.cancel());
+            var _ = unless.whenComplete((_, _) -> timer.cancel());
         };
         if (dice.oneIn(2)) {
             Duration wayOfGrant = world.setup.latency().plusMillis(1);

@@ -67,8 +67,8 @@ final class Crowd {
         return switch (world.setup.load()) {
             case NONE -> CompletableFuture.completedFuture(true);
             case MANY_LEASES -> holdLeases();
-            case BUSY_LOCK -> call(number -> "busy");
-            case LOCKED_ROW -> call(number -> "row that is " + SILENT);
+            case BUSY_LOCK -> call(_ -> "busy");
+            case LOCKED_ROW -> call(_ -> "row that is " + SILENT);
             case SILENT_SERVER -> call(number -> SILENT + " " + number);
         };
     }
@@ -102,7 +102,7 @@ final class Crowd {
 
     private void callBesideTheCrowd() {
         long start = world.now();
-        world.await(lock("other").callAsync(TIME, lease -> CompletableFuture.completedFuture(true)));
+        world.await(lock("other").callAsync(TIME, _ -> CompletableFuture.completedFuture(true)));
         if (world.now() - start > FEW_ROUND_TRIPS.toNanos()) {
             world.fail("", start, "progress: a crowd delays another lock for " + World.millis(world.now() - start));
         }
@@ -114,9 +114,9 @@ final class Crowd {
                         .withTtl(Duration.ofSeconds(30))
                         .callAsync(
                                 world.dice.oneIn(10) ? TIME : Duration.ZERO,
-                                lease -> CompletableFuture.completedFuture(true)))
+                                _ -> CompletableFuture.completedFuture(true)))
                 .toArray(CompletableFuture<?>[]::new);
         callBesideTheCrowd();
-        return CompletableFuture.allOf(calls).handle((done, timeout) -> true);
+        return CompletableFuture.allOf(calls).handle((_, _) -> true);
     }
 }

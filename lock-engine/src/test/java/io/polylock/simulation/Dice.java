@@ -37,7 +37,7 @@ final class Dice {
 
     /** Returns each value with a chance of two in three, in their order, and at least one. */
     <T> List<T> someOf(List<T> values) {
-        List<T> some = values.stream().filter(value -> !oneIn(3)).toList();
+        List<T> some = values.stream().filter(_ -> !oneIn(3)).toList();
         return some.isEmpty() ? List.of(oneOf(values)) : some;
     }
 

@@ -42,7 +42,7 @@ final class Holding {
         grant.leftToTtl = call.terms.minHold().compareTo(call.terms.ttl()) > 0;
         addTerms(call.terms);
         if (world.setup.faults().contains(Fault.BLOCKED_ACTION) && !call.client.isClosing()) {
-            lease.onLost(cause -> call.client.blockUntilTheEnd());
+            lease.onLost(_ -> call.client.blockUntilTheEnd());
         }
         if (!world.setup.faults().isEmpty()) {
             lease.onLost(notice::complete);

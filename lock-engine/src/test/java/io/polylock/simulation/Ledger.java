@@ -118,7 +118,7 @@ final class Ledger {
         Stream<Taken> byGrants = grants.values().stream()
                 .filter(grant -> slots.contains(grant.slot) && counts.test(grant))
                 .map(grant ->
-                        new Taken(grant.start, grant.end, Optional.of(grant).filter(any -> !grant.endedByRelease)));
+                        new Taken(grant.start, grant.end, Optional.of(grant).filter(_ -> !grant.endedByRelease)));
         Stream<Taken> others = closed.stream()
                 .filter(one -> slots.contains(one.slot))
                 .map(one -> new Taken(one.start, one.end, Optional.empty()));

@@ -58,7 +58,7 @@ final class Link {
     /** Sends a request whose stage completes on a thread of the backend. */
     <T> CompletionStage<T> sendAsync(Request<T> request) {
         return Futures.started(() -> new RoundTrip<>(request).answer)
-                .whenCompleteAsync((value, failure) -> {}, task -> world.clock.startThread(manager + " reader", task));
+                .whenCompleteAsync((_, _) -> {}, task -> world.clock.startThread(manager + " reader", task));
     }
 
     /** Lets the calling thread stand still, if the run has this fault. */
@@ -154,7 +154,7 @@ final class Link {
                 case LOST_ANSWER -> arrive(this::execute);
                 case LATE_REQUEST -> {
                     Duration delay = dice.upTo(world.setup.answerWithin().minus(Dice.TICK));
-                    var _ = answer.whenComplete((none, failure) -> world.schedule.after(delay, this::execute));
+                    var _ = answer.whenComplete((_, _) -> world.schedule.after(delay, this::execute));
                 }
                 case SLOW_ANSWER -> arrive(() -> reply(execute(), dice.upTo(request.limit)));
                 case REPEATED_REQUEST -> arrive(this::executeAndRepeat);
@@ -192,7 +192,7 @@ final class Link {
 
         void failIfInterrupted() {
             LockClock.Pause pause = world.clock.newPause();
-            var _ = answer.whenComplete((value, failure) -> pause.wake());
+            var _ = answer.whenComplete((_, _) -> pause.wake());
             try {
                 pause.await(request.limit);
             } catch (InterruptedException e) {
@@ -225,7 +225,9 @@ final class Link {
                 world.note(request.slot, title + " fails: " + failure.getMessage());
                 request.owners.forEach(world.ledger::hadFault);
                 if (request.operation.startsWith("release")) {
-                    world.ledger.grantOf(request.owners.get(0)).ifPresent(grant -> grant.releaseFailedAt = world.now());
+                    world.ledger
+                            .grantOf(request.owners.getFirst())
+                            .ifPresent(grant -> grant.releaseFailedAt = world.now());
                 }
                 answer.completeExceptionally(failure);
             }

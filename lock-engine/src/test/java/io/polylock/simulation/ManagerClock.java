@@ -51,8 +51,7 @@ final class ManagerClock extends DelegatingClock {
     @Override
     public long nanoTime() {
         if (!isChecked
-                && Objects.equals(
-                        readingsLeft.computeIfPresent(Thread.currentThread(), (thread, left) -> left - 1), 0)) {
+                && Objects.equals(readingsLeft.computeIfPresent(Thread.currentThread(), (_, left) -> left - 1), 0)) {
             var _ = cause(Fault.FULL_HEAP);
             world.note("", "the allocation fails in " + engineFrames());
             throw new OutOfMemoryError("Java heap space");

@@ -49,7 +49,7 @@ final class Rush {
     private int running;
 
     Rush(long seed, Setup setup, Kind kind) {
-        this.world = new World(seed, dice -> setup);
+        this.world = new World(seed, _ -> setup);
         this.kind = kind;
         this.store = MemoryStore.on(world.clock);
         this.safety = new SafetyCheck(world);

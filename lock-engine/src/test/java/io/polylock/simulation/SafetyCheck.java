@@ -32,7 +32,7 @@ final class SafetyCheck {
         if (holding.lease.isHeld()) {
             held.add(holding);
             Optional.ofNullable(lastHolders.put(holding.grant.slot, holding))
-                    .filter(earlier -> world.setup.has(Fencing.class))
+                    .filter(_ -> world.setup.has(Fencing.class))
                     .ifPresent(earlier -> checkTokens(earlier, holding));
         }
     }

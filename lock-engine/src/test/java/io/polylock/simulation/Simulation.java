@@ -36,7 +36,7 @@ final class Simulation {
         for (int i = 1; i <= world.setup.managers(); i++) {
             clients.add(new Client(world, "m" + i, store, wrapper));
         }
-        this.crowd = new Crowd(world, clients.get(0), seed);
+        this.crowd = new Crowd(world, clients.getFirst(), seed);
     }
 
     static Result run(long seed) {

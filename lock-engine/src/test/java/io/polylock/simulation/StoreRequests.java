@@ -51,7 +51,7 @@ record StoreRequests(World world, String manager, LockBackend store) {
     Link.Request<List<Ownership>> renewAll(List<LockRequest> requests) {
         return new Link.Request<>(
                 "renew all with",
-                requests.get(0).name().value(),
+                requests.getFirst().name().value(),
                 requests.stream().map(LockRequest::owner).toList(),
                 Collections.min(requests.stream().map(LockRequest::answerWithin).toList()),
                 () -> requests.stream()

@@ -99,7 +99,7 @@ public final class Engine {
 
     public Optional<LockHolder> holder(LockName name) {
         try {
-            return firstConnection.run(Duration.ZERO, noWait -> inspect(name)).map(holder -> lockHolder(name, holder));
+            return firstConnection.run(Duration.ZERO, _ -> inspect(name)).map(holder -> lockHolder(name, holder));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new LockBackendException(

@@ -54,7 +54,7 @@ final class HoldTable {
         // The action must not refer to a hold, because the manager renews each lease that is reachable.
         Queue<Loss> losses = Objects.requireNonNull(threads.get()).losses;
         Loss loss = new Loss(lease.lockName(), lease.id());
-        lease.onLost(cause -> losses.add(loss));
+        lease.onLost(_ -> losses.add(loss));
         while (losses.size() > MOST_LOST) {
             Loss oldest = losses.remove();
             find(oldest.name).ifPresent(hold -> {

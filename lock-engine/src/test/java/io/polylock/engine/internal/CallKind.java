@@ -22,8 +22,8 @@ public enum CallKind {
     /** Acquires a lock and releases it at once. */
     CompletableFuture<Boolean> call(VirtualClock clock, DistributedLock lock, Duration wait) {
         return switch (this) {
-            case BLOCKING -> clock.fork(() -> lock.call(wait, lease -> true));
-            case ASYNCHRONOUS -> lock.callAsync(wait, lease -> CompletableFuture.completedFuture(true));
+            case BLOCKING -> clock.fork(() -> lock.call(wait, _ -> true));
+            case ASYNCHRONOUS -> lock.callAsync(wait, _ -> CompletableFuture.completedFuture(true));
         };
     }
 

@@ -59,7 +59,7 @@ public class CapacityTest {
 
     @AfterEach
     void close() throws Exception {
-        store.unanswered = name -> false;
+        store.unanswered = _ -> false;
         fixture.run(() -> {
             manager.close();
             return true;
@@ -191,10 +191,10 @@ public class CapacityTest {
     @ParameterizedTest
     @MethodSource("kinds")
     void aClosingManagerUndoesTheRequestsThatHaveJustFailed(LeaseKind kind, CallKind call) throws Exception {
-        store.unanswered = name -> true;
+        store.unanswered = _ -> true;
         var calls = calls(kind, call, names("healthy/", 50), Duration.ZERO);
         clock.advance(EngineFixture.TIMEOUT.minusMillis(1));
-        store.unanswered = name -> false;
+        store.unanswered = _ -> false;
         clock.advance(Duration.ofMillis(1));
         assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
         assertThat(fixture.takenLocks()).hasSize(50);
@@ -278,7 +278,7 @@ public class CapacityTest {
         var calls = calls(
                 LeaseKind.PERMIT, CallKind.ASYNCHRONOUS, Collections.nCopies(2_000, "healthy/busy"), Duration.ZERO);
         clock.advance(ROUND_TRIP.multipliedBy(8));
-        store.unanswered = name -> true;
+        store.unanswered = _ -> true;
 
         clock.advance(EngineFixture.TIMEOUT.multipliedBy(2));
 
@@ -332,7 +332,7 @@ public class CapacityTest {
         assertThat(readers).filteredOn(CompletableFuture::isDone).isEqualTo(readers.subList(0, ReadLeases.MAX_READERS));
         assertThat(store.acquires).hasValueLessThanOrEqualTo(ReadLeases.MAX_READERS + 1);
 
-        var _ = readers.get(0).join().releaseAsync();
+        var _ = readers.getFirst().join().releaseAsync();
         clock.advance(ROUND_TRIP.multipliedBy(2));
         assertThat(readers.get(ReadLeases.MAX_READERS))
                 .as("the next reader, without a poll")

@@ -85,9 +85,9 @@ class CheckedFeaturesTest {
     /** Returns the backend with features that record the arguments of each call. */
     private LockBackend recording() {
         LockBackend complete = DelegatingBackend.withFeature(
-                new DelayedAnswers(store, new VirtualClock()), Sharding.class, name -> "memory");
+                new DelayedAnswers(store, new VirtualClock()), Sharding.class, _ -> "memory");
         return (LockBackend) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {LockBackend.class}, (proxy, method, arguments) -> {
+                getClass().getClassLoader(), new Class<?>[] {LockBackend.class}, (_, method, arguments) -> {
                     Object answer = invoke(complete, method, arguments);
                     return method.getName().equals("feature")
                             ? ((Optional<?>) answer).map(feature -> recording((Class<?>) arguments[0], feature))
@@ -96,13 +96,12 @@ class CheckedFeaturesTest {
     }
 
     private Object recording(Class<?> type, Object feature) {
-        return Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
-                    if (arguments != null) {
-                        recordedArguments.add(Arrays.asList(arguments));
-                    }
-                    return invoke(feature, method, arguments);
-                });
+        return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
+            if (arguments != null) {
+                recordedArguments.add(Arrays.asList(arguments));
+            }
+            return invoke(feature, method, arguments);
+        });
     }
 
     private static Object invoke(Object target, Method method, Object[] arguments) throws Throwable {

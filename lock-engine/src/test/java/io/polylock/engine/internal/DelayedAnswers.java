@@ -27,7 +27,7 @@ public final class DelayedAnswers extends DelegatingBackend {
     public volatile Duration delay = Duration.ofMillis(2);
 
     /** The locks whose requests get no answer. */
-    public volatile Predicate<LockName> silent = name -> false;
+    public volatile Predicate<LockName> silent = _ -> false;
 
     private final LockClock.Workers network;
 
@@ -54,7 +54,7 @@ public final class DelayedAnswers extends DelegatingBackend {
         boolean isLate = silent.test(request.name()) || delay.compareTo(request.answerWithin()) > 0;
         CompletableFuture<Void> arrived = new CompletableFuture<>();
         network.after(isLate ? request.answerWithin() : delay, () -> arrived.complete(null));
-        return arrived.thenApply(nothing -> {
+        return arrived.thenApply(_ -> {
             inFlight.decrementAndGet();
             T answer = operation.apply(request);
             if (isLate) {

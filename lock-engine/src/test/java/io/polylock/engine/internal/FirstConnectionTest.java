@@ -47,11 +47,11 @@ class FirstConnectionTest {
     enum First {
         TRY((clock, manager) -> clock.fork(() -> manager.lock(NAME).tryAcquire().orElseThrow())),
         WAIT((clock, manager) -> clock.fork(() -> manager.lock(NAME).acquire(SHORT_WAIT))),
-        ASYNC_TRY((clock, manager) -> manager.lock(NAME).acquireAsync(Duration.ZERO)),
-        ASYNC_WAIT((clock, manager) -> manager.lock(NAME).acquireAsync(SHORT_WAIT)),
+        ASYNC_TRY((_, manager) -> manager.lock(NAME).acquireAsync(Duration.ZERO)),
+        ASYNC_WAIT((_, manager) -> manager.lock(NAME).acquireAsync(SHORT_WAIT)),
         READ((clock, manager) -> clock.fork(
                 () -> manager.lock(NAME).withMode(LockMode.READ).tryAcquire().orElseThrow())),
-        PERMIT((clock, manager) -> manager.lock(NAME).withPermits(3).acquireAsync(SHORT_WAIT));
+        PERMIT((_, manager) -> manager.lock(NAME).withPermits(3).acquireAsync(SHORT_WAIT));
 
         @SuppressWarnings("ImmutableEnumChecker") // The functions have no state.
         final BiFunction<VirtualClock, LockManager, CompletableFuture<Lease>> start;
@@ -91,7 +91,7 @@ class FirstConnectionTest {
     @ParameterizedTest
     @EnumSource
     void aRefusedConnectionEndsTheTime(First call) {
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             pass(SHORT_WAIT.minusMillis(1));
             throw new LockBackendException(Outcome.NOT_APPLIED, "timed out", new ConnectException());
         });
@@ -102,7 +102,7 @@ class FirstConnectionTest {
     @ParameterizedTest
     @EnumSource
     void anErrorOfTheStoreEndsTheTime(First call) {
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             throw new LockBackendException(Outcome.NOT_APPLIED, "the server is loading its data");
         });
 
@@ -112,7 +112,7 @@ class FirstConnectionTest {
     @ParameterizedTest
     @EnumSource
     void aLateErrorEndsTheTimeWhateverItsMessage(First call) {
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             pass(TIMEOUT);
             throw new LockBackendException(Outcome.NOT_APPLIED, "timed out", new IOException("timeout"));
         });

@@ -41,7 +41,7 @@ final class RemoteStore extends DelegatingBackend {
     volatile Duration roundTrip = ROUND_TRIP;
 
     /** The locks whose requests are applied, but get no answer. */
-    volatile Predicate<String> unanswered = name -> false;
+    volatile Predicate<String> unanswered = _ -> false;
 
     private final VirtualClock clock;
     private final LockClock.Workers network;
@@ -137,7 +137,7 @@ final class RemoteStore extends DelegatingBackend {
         public List<RenewResult> renewAll(List<LockRequest> requests) {
             renewalRoundTrips.incrementAndGet();
             return send(
-                    requests.get(0),
+                    requests.getFirst(),
                     () -> delegate.feature(BatchRenewal.class).orElseThrow().renewAll(requests));
         }
 

@@ -60,7 +60,7 @@ public final class ScriptedBackend implements LockBackend {
     private volatile Function<Supplier<List<RenewResult>>, List<RenewResult>> renewAllScript = Supplier::get;
     private volatile Runnable closeScript = () -> {};
     private volatile Runnable inspectScript = () -> {};
-    private volatile Consumer<SignalListener> watchScript = listener -> {};
+    private volatile Consumer<SignalListener> watchScript = _ -> {};
     private volatile boolean resendingClient;
 
     public ScriptedBackend(MemoryLockBackend store, LockClock clock) {
@@ -75,7 +75,7 @@ public final class ScriptedBackend implements LockBackend {
 
     /** Returns the last element, such as the request that a script is called for. */
     public static <T> T last(List<T> list) {
-        return list.get(list.size() - 1);
+        return list.getLast();
     }
 
     /** Returns the exception of a request with an unknown outcome. */

@@ -339,7 +339,7 @@ class ThreadLocksTest {
     @Test
     void anInterruptDuringTheExtensionDoesNotFailANestedLock() {
         fixed(each -> each).lock(EngineFixture.NAME).lock();
-        engineFixture.backend.onRenew(request -> {
+        engineFixture.backend.onRenew(_ -> {
             engineFixture.backend.onRenew(Supplier::get);
             Thread.currentThread().interrupt();
             throw new LockBackendException(LockBackendException.Outcome.UNKNOWN, "interrupted");

@@ -65,14 +65,14 @@ class OverloadedStoreTest {
     @ParameterizedTest
     @ValueSource(doubles = {5, 20})
     void oneLockKeepsItsRateIfARoundTripIsLongerThanTheOvertime(double load) throws Exception {
-        assertManagerKeepsRate(3, load, number -> "item");
+        assertManagerKeepsRate(3, load, _ -> "item");
     }
 
     @Test
     void aStallThatIsShorterThanTheTimeLimitFailsNoRequest() {
         AtomicInteger batches = new AtomicInteger();
         RequestQueue<Integer, Integer> queue =
-                newQueue(RequestQueue.MOST_BYTES, size -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 800 : 9));
+                newQueue(RequestQueue.MOST_BYTES, _ -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 800 : 9));
         List<CompletableFuture<Integer>> replies = new ArrayList<>();
 
         assertKeepsRate(100, 1, number -> {
@@ -87,7 +87,7 @@ class OverloadedStoreTest {
     void batchesGrowAgainOnADistantStore() {
         AtomicInteger batches = new AtomicInteger();
         RequestQueue<Integer, Integer> queue =
-                newQueue(1, size -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 1_500 : 400));
+                newQueue(1, _ -> Duration.ofMillis(batches.incrementAndGet() == 2 ? 1_500 : 400));
 
         assertKeepsRate(500, 1, number -> queue.submit(number, threads.deadlineIn(WAIT)));
     }
@@ -95,7 +95,7 @@ class OverloadedStoreTest {
     private RequestQueue<Integer, Integer> newQueue(int bytes, IntFunction<Duration> timeOfBatch) {
         var pool = new RequestQueue.Pool(
                 threads, 1, () -> "the store", () -> new LockBackendException(Outcome.NOT_APPLIED, "not sent"));
-        return new RequestQueue<>(pool, 1, content -> bytes, batch -> {
+        return new RequestQueue<>(pool, 1, _ -> bytes, batch -> {
             List<BatchedRequest<Integer, Integer>> sent =
                     batch.stream().filter(BatchedRequest::claim).toList();
             pass(timeOfBatch.apply(sent.size()));
@@ -127,7 +127,7 @@ class OverloadedStoreTest {
                     capacity,
                     load,
                     number -> manager.lock(name.apply(number))
-                            .callAsync(WAIT, lease -> CompletableFuture.completedFuture(number)));
+                            .callAsync(WAIT, _ -> CompletableFuture.completedFuture(number)));
         } finally {
             clock.join(
                     clock.fork(() -> {

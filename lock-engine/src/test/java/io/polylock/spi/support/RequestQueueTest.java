@@ -50,7 +50,7 @@ class RequestQueueTest {
 
     @Test
     void aBatchThatThrowsARefusalKeepsItsOutcome() {
-        RequestQueue<String, String> queue = newQueue(1, batch -> {
+        RequestQueue<String, String> queue = newQueue(1, _ -> {
             throw new LockBackendException(Outcome.REFUSED, "wrong password");
         });
         List<CompletableFuture<String>> replies = fill(queue, 1);
@@ -62,7 +62,7 @@ class RequestQueueTest {
 
     @Test
     void aFailedBatchPastTheQueueKeepsTheResultsOfTheOthers() {
-        var queue = new RequestQueue<String, String>(pool(1), 1, content -> RequestQueue.MOST_BYTES, batch -> {
+        var queue = new RequestQueue<String, String>(pool(1), 1, _ -> RequestQueue.MOST_BYTES, batch -> {
             if (batch.get(0).content().equals("second")) {
                 throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
             }
@@ -77,13 +77,13 @@ class RequestQueueTest {
 
     @Test
     void aQueueThatCouldNeverSendIsRefused() {
-        assertThatThrownBy(() -> newQueue(0, batch -> {})).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> newQueue(0, _ -> {})).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void aCheckedExceptionOfAnotherLanguageEndsOnlyItsBatch() {
         RequestQueue<String, String> queue =
-                newQueue(1, batch -> RequestQueueTest.<RuntimeException>throwUnchecked(new IOException("broken")));
+                newQueue(1, _ -> RequestQueueTest.<RuntimeException>throwUnchecked(new IOException("broken")));
 
         for (int batch = 0; batch < 2; batch++) {
             List<CompletableFuture<String>> replies = fill(queue, 1);
@@ -185,7 +185,7 @@ class RequestQueueTest {
                 newQueue(2, batch -> batch.forEach(request -> sent.add(request.content())));
         var unusedWritten = clock.fork(() -> queue.call("written", threads.deadlineIn(LIMIT), BatchedRequest::claim));
         clock.advance(Duration.ZERO);
-        var unusedDeclined = clock.fork(() -> queue.call("declined", threads.deadlineIn(LIMIT), alone -> {}));
+        var unusedDeclined = clock.fork(() -> queue.call("declined", threads.deadlineIn(LIMIT), _ -> {}));
         clock.advance(Duration.ZERO);
 
         senders.remove().run();
@@ -196,7 +196,7 @@ class RequestQueueTest {
 
     @Test
     void afterTheCloseANewRequestIsNotAppliedAndAnOpenOneStillEndsInTime() {
-        RequestQueue<String, String> queue = newQueue(1, batch -> {});
+        RequestQueue<String, String> queue = newQueue(1, _ -> {});
         CompletableFuture<String> open = queue.submit("open", threads.deadlineIn(LIMIT));
 
         threads.close();
@@ -262,7 +262,7 @@ class RequestQueueTest {
     private int sendersBesideThreeBatches(int freeConnections, int requests) {
         AtomicInteger started = new AtomicInteger(-1);
         CompletableFuture<RequestQueue<String, String>> queue = new CompletableFuture<>();
-        queue.complete(newQueueOfFiveSenders(freeConnections, batch -> {}, () -> {
+        queue.complete(newQueueOfFiveSenders(freeConnections, _ -> {}, () -> {
             fill(queue.join(), requests);
             started.set(senders.size());
             senders.clear();

@@ -33,7 +33,7 @@ public final class AsyncCall<T> {
 
     /** Returns the result. The acquisition must start after this method, so that the body runs on the thread that completes it. */
     public CompletableFuture<T> startAfter(CompletableFuture<Lease> acquisition) {
-        CompletableFuture<T> unusedResult = result.whenComplete((value, failure) -> acquisition.cancel(true));
+        CompletableFuture<T> unusedResult = result.whenComplete((_, _) -> acquisition.cancel(true));
         CompletableFuture<Lease> _ = acquisition.whenComplete((lease, failure) -> {
             if (failure == null) {
                 run((LeaseHandle) lease);
@@ -70,7 +70,7 @@ public final class AsyncCall<T> {
     }
 
     private void cancelWithResult(CompletionStage<?> stage) {
-        CompletableFuture<T> _ = result.whenComplete((value, failure) -> {
+        CompletableFuture<T> _ = result.whenComplete((_, _) -> {
             try {
                 if (result.isCancelled()) {
                     stage.toCompletableFuture().cancel(true);

@@ -51,7 +51,7 @@ public final class Calls {
         check(name, options, Duration.ZERO);
         Recipient recipient = Recipient.startedAt(context.nanoTime());
         LongSupplier timeLimit = context.answerWithin()::toNanos;
-        FirstConnection.Call<Optional<Lease>> attempt = noWait -> {
+        FirstConnection.Call<Optional<Lease>> attempt = _ -> {
             SlotSearch search = new SlotSearch(calls, context.blockingSender(), name, options, recipient, timeLimit);
             return SingleAttempt.lease(name, search.run()).map(Lease.class::cast);
         };

@@ -74,9 +74,7 @@ public record EngineContext(
         Supplier<Executor> requestPool =
                 () -> finisher.on(ReliableExecutor.of(workers, "request", requestThreads, timer));
         RequestSender sender = new RequestSender(
-                store,
-                Optional.of(new ServerLimiters(
-                        store, (server, unassigned) -> requestThreads, requestThreads, requestPool)));
+                store, Optional.of(new ServerLimiters(store, (_, _) -> requestThreads, requestThreads, requestPool)));
         UndoQueue undos = new UndoQueue(
                 sender, stepPool, clock, workers, settings.undo(), options.answerWithin(), events, warnings);
 

@@ -41,7 +41,7 @@ public final class Candidates {
 
     /** Starts a candidate whose task does nothing until its term ends. */
     public Candidate start(LockName name, LockOptions options) {
-        return start(name, options, lease -> {
+        return start(name, options, _ -> {
             while (true) {
                 context.clock().newPause().await(Candidate.WAIT);
             }
@@ -104,7 +104,7 @@ public final class Candidates {
             all.forEach(candidate -> candidate.awaitEnd(remainingGrace(startNanos)));
             closeManager.accept(remainingGrace(startNanos));
         } finally {
-            caller.ifPresent(own -> Thread.currentThread().interrupt());
+            caller.ifPresent(_ -> Thread.currentThread().interrupt());
         }
     }
 

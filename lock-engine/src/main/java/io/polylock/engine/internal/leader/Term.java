@@ -35,7 +35,7 @@ final class Term {
     void run(LockAction task) {
         boolean started = false;
         try {
-            lease.onLost(cause -> end());
+            lease.onLost(_ -> end());
             scheduleCheck();
             if (lasts()) {
                 started = true;

@@ -41,7 +41,7 @@ final class AsyncReleases {
         context.releaseLimiter().execute(lease.slot(), () -> {
             started.set(true);
             return Futures.started(() -> release.apply(context.asyncSender()))
-                    .exceptionally(failure -> ReleaseOutcome.UNKNOWN)
+                    .exceptionally(_ -> ReleaseOutcome.UNKNOWN)
                     .thenAccept(outcome::complete);
         });
         return outcome;
@@ -51,7 +51,7 @@ final class AsyncReleases {
             CompletableFuture<?> outcome, LockClock.Workers workers, Duration delay, Runnable action) {
         BestEffort.isolate(Level.DEBUG, "a release continues without its timer", () -> {
             LockClock.Scheduled timer = workers.after(delay, action);
-            CompletableFuture<?> _ = outcome.whenComplete((value, failure) -> timer.cancel());
+            CompletableFuture<?> _ = outcome.whenComplete((_, _) -> timer.cancel());
         });
     }
 }

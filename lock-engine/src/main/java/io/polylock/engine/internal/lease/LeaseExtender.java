@@ -65,7 +65,7 @@ public final class LeaseExtender {
         try {
             active.state()
                     .optionsForNestedCall(nested)
-                    .filter(options -> handle.isHeld())
+                    .filter(_ -> handle.isHeld())
                     .ifPresent(options -> {
                         if (options.ttl().compareTo(nested.ttl()) > 0) {
                             // The lease outlasts the nested TTL and only lacks renewal, so the call need not wait for
@@ -73,7 +73,7 @@ public final class LeaseExtender {
                             active.state().switchOptions(options, context.nanoTime());
                             renewalScheduler.schedule(active);
                         } else {
-                            renew(active, options, remaining -> Long.MAX_VALUE);
+                            renew(active, options, _ -> Long.MAX_VALUE);
                         }
                     });
             return true;

@@ -84,7 +84,7 @@ public final class ManagerLifecycle {
     /** Makes a closing manager wait for a request that no call waits for. */
     void track(CompletableFuture<?> request) {
         trackedRequests.incrementAndGet();
-        var _ = request.whenComplete((answer, failure) -> {
+        var _ = request.whenComplete((_, failure) -> {
             trackedAnswers.addAndGet(failure == null ? 1 : 0);
             trackedRequests.decrementAndGet();
             closerPause.wake();

@@ -63,10 +63,10 @@ final class PostponedReleases {
                 .map(hold -> context.releaseLimiter()
                         .submit(
                                 hold.getKey().slot(),
-                                () -> release(hold.getKey()).thenApply(done -> true)))
+                                () -> release(hold.getKey()).thenApply(_ -> true)))
                 .toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.allOf(others)
-                .thenCompose(done -> context.releaseLimiter()
+                .thenCompose(_ -> context.releaseLimiter()
                         .submit(latest.getKey().slot(), () -> replace(latest.getKey(), latest.getValue())));
     }
 
@@ -86,7 +86,7 @@ final class PostponedReleases {
         }
         return sender.tryAcquire(slot, heir(old, endNanos))
                 .thenCompose(answer -> answer instanceof Acquisition.Granted
-                        ? release(lease).thenApply(done -> answer)
+                        ? release(lease).thenApply(_ -> answer)
                         : CompletableFuture.completedFuture(answer));
     }
 

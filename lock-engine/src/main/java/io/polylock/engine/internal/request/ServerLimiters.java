@@ -51,7 +51,7 @@ public final class ServerLimiters {
         this.limiters.put(unknown, ofUnknownServer);
         this.newLimiter =
                 server -> new RequestLimiter(threads.get(), () -> limit.of(server, ofUnknownServer.running()));
-        this.newBlockingLimiter = server -> new RequestLimiter(threads.get(), () -> blockingLimit);
+        this.newBlockingLimiter = _ -> new RequestLimiter(threads.get(), () -> blockingLimit);
     }
 
     /** Starts a task on the threads when the server of its slot has room. It keeps its place until its future is complete. */

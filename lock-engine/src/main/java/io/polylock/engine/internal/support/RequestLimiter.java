@@ -179,7 +179,7 @@ public final class RequestLimiter {
 
     private void run(Task task) {
         CompletableFuture<?> _ = Futures.started(() -> task.start.get().thenRun(() -> {}))
-                .whenComplete((done, failure) -> {
+                .whenComplete((_, _) -> {
                     giveBack(task);
                     startWaiting();
                 });

@@ -192,7 +192,7 @@ class AcquireAsyncTest {
                 DistributedLock lock = manager.lock(name);
                 // hold the lock until the stage is added, because a stage of a completed future runs on this thread
                 Lease before = lock.tryAcquire().orElseThrow();
-                CompletableFuture<Void> _ = lock.acquireAsync(MINUTE).thenAccept(lease -> {
+                CompletableFuture<Void> _ = lock.acquireAsync(MINUTE).thenAccept(_ -> {
                     blocked.countDown();
                     end.join();
                 });
@@ -215,7 +215,7 @@ class AcquireAsyncTest {
 
     @Test
     void aFutureFailsAtItsDeadlineAlthoughPendingRequestsUseAllThreads() {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });
@@ -231,7 +231,7 @@ class AcquireAsyncTest {
 
     @Test
     void waitsOfZeroEndWithinOneTimeLimitHoweverManyThereAre() {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(Duration.ofMillis(1_500));
             throw ScriptedBackend.noAnswer();
         });
@@ -282,7 +282,7 @@ class AcquireAsyncTest {
     @Test
     void aFutureCompletesOnAThreadOfTheManager() throws Exception {
         Lease first = engineFixture.acquire();
-        CompletableFuture<Thread> completer = async(HOUR).thenApply(lease -> Thread.currentThread());
+        CompletableFuture<Thread> completer = async(HOUR).thenApply(_ -> Thread.currentThread());
         AtomicReference<Thread> releaser = new AtomicReference<>();
         engineFixture.run(() -> {
             releaser.set(Thread.currentThread());
@@ -300,7 +300,7 @@ class AcquireAsyncTest {
             DistributedLock lock = engineFixture.manager.lock("blocks " + i);
             // hold the lock until the stage is added, because a stage of a completed future runs on this thread
             Lease before = engineFixture.run(lock::tryAcquire).orElseThrow();
-            blocked.add(lock.acquireAsync(HOUR).thenAccept(lease -> engineFixture.blockFor(HOUR)));
+            blocked.add(lock.acquireAsync(HOUR).thenAccept(_ -> engineFixture.blockFor(HOUR)));
             engineFixture.run(before::release);
         }
         Lease lease = engineFixture.acquire();
@@ -337,7 +337,7 @@ class AcquireAsyncTest {
         engineFixture.clock.advance(Duration.ofSeconds(3));
         engineFixture.clock.advance(Duration.ZERO);
         failsWith(unreachable, LockBackendException.class);
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             throw new LockBackendException(Outcome.REFUSED, "no right");
         });
         failsWith(async(HOUR), LockBackendException.class);

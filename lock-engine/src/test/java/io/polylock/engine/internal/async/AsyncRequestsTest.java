@@ -74,7 +74,7 @@ class AsyncRequestsTest {
     }
 
     private CompletableFuture<Integer> call(String name, Duration wait) {
-        return manager.lock(name).callAsync(wait, lease -> CompletableFuture.completedFuture(1));
+        return manager.lock(name).callAsync(wait, _ -> CompletableFuture.completedFuture(1));
     }
 
     @ParameterizedTest
@@ -138,7 +138,7 @@ class AsyncRequestsTest {
     void aWrapperThatOnlyPassesTheFeatureOnIsNotBypassed() throws Exception {
         LockManager wrapped = open(new DelegatingBackend(backend));
         CompletableFuture<Integer> call =
-                wrapped.lock("a").callAsync(MINUTE, lease -> CompletableFuture.completedFuture(1));
+                wrapped.lock("a").callAsync(MINUTE, _ -> CompletableFuture.completedFuture(1));
         assertThat(clock.join(call, MINUTE)).isOne();
         fixture.run(() -> {
             wrapped.acquireAll(names(3), MINUTE).close();
@@ -173,7 +173,7 @@ class AsyncRequestsTest {
     @Test
     void aSilentStoreLeavesNoMoreUnknownRequestsThanCanBeUndone() {
         backend.delay = Duration.ofHours(1);
-        store.onRelease(release -> {
+        store.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         Duration wait = Duration.ofSeconds(9);
@@ -315,7 +315,7 @@ class AsyncRequestsTest {
 
     @Test
     void acquireAllReportsASilentStoreAtItsDeadlineAndUndoesEachRequest() throws Exception {
-        backend.silent = name -> store.acquires.isEmpty();
+        backend.silent = _ -> store.acquires.isEmpty();
         long start = clock.nanoTime();
         assertThat(fixture.failureOf(() -> manager.acquireAll(names(5), Duration.ofSeconds(1))))
                 .isInstanceOf(LockBackendException.class);
@@ -328,7 +328,7 @@ class AsyncRequestsTest {
     @Test
     void acquireAllDoesNotTakeASilentStoreForATakenLockAfterItsRound() throws Exception {
         backend.delay = Duration.ofHours(1);
-        store.onAcquire(request -> {
+        store.onAcquire(_ -> {
             if (backend.inFlight.get() == 0 && store.acquires.size() > 2) {
                 fixture.blockFor(ScriptedBackend.last(store.acquires).request().answerWithin());
             }
@@ -340,7 +340,7 @@ class AsyncRequestsTest {
 
     @Test
     void releasesBehindSilentHandOversEndWithinThreeTimeLimits() {
-        store.onHandOver(handOver -> {
+        store.onHandOver(_ -> {
             fixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });

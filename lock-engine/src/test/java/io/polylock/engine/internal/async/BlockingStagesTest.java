@@ -22,7 +22,7 @@ class BlockingStagesTest {
 
     private List<CompletableFuture<Integer>> block(int bodies) {
         return IntStream.range(0, bodies)
-                .mapToObj(i -> fixture.manager.lock("blocks/" + i).callAsync(SECOND, lease -> {
+                .mapToObj(i -> fixture.manager.lock("blocks/" + i).callAsync(SECOND, _ -> {
                     fixture.blockFor(Duration.ofSeconds(5));
                     return CompletableFuture.completedFuture(1);
                 }))

@@ -65,9 +65,9 @@ class CallAsyncTest {
 
     @Test
     void theLockIsHeldUntilTheStageHasCompletedAndReleasedBeforeTheResult() throws Exception {
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
         CompletableFuture<Boolean> heldAtTheEnd =
-                result.thenApply(value -> engineFixture.holder().isPresent());
+                result.thenApply(_ -> engineFixture.holder().isPresent());
         engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(5));
         assertThat(result).isNotDone();
         assertThat(engineFixture.holder()).isPresent();
@@ -83,7 +83,7 @@ class CallAsyncTest {
             engineFixture.blockFor(Duration.ofSeconds(1));
             return step.get();
         });
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
         work.complete("done"); // this thread cannot pass virtual time, so it would wait forever for the release
         settle();
         assertThat(result).isNotDone();
@@ -96,7 +96,7 @@ class CallAsyncTest {
         for (Duration wait : new Duration[] {HOUR, Duration.ZERO}) {
             CompletableFuture<String> thread = engineFixture.lock.callAsync(
                     wait,
-                    lease -> CompletableFuture.completedFuture(
+                    _ -> CompletableFuture.completedFuture(
                             Thread.currentThread().getName()));
             settle();
             assertThat(thread.join()).startsWith("polylock-completion");
@@ -107,7 +107,7 @@ class CallAsyncTest {
     void cancellingEndsTheWait() {
         var holder = engineFixture.acquireByOtherClient(HOUR);
         AtomicInteger bodies = new AtomicInteger();
-        CompletableFuture<String> result = call(lease -> {
+        CompletableFuture<String> result = call(_ -> {
             bodies.incrementAndGet();
             return work;
         });
@@ -126,7 +126,7 @@ class CallAsyncTest {
             return answer;
         });
         AtomicInteger bodies = new AtomicInteger();
-        CompletableFuture<String> result = call(lease -> {
+        CompletableFuture<String> result = call(_ -> {
             bodies.incrementAndGet();
             return work;
         });
@@ -139,7 +139,7 @@ class CallAsyncTest {
 
     @Test
     void cancellingDuringTheWorkCancelsItsStageAndReleasesTheLock() {
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
         assertThat(result.cancel(true)).isTrue();
         assertThat(work).isCancelled();
         settle();
@@ -148,7 +148,7 @@ class CallAsyncTest {
 
     @Test
     void aStageThatCannotBeCancelledKeepsTheLockUntilItsEnd() {
-        CompletableFuture<String> result = call(lease -> work.minimalCompletionStage());
+        CompletableFuture<String> result = call(_ -> work.minimalCompletionStage());
         assertThat(result.cancel(true)).isTrue();
         engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(2));
         assertThat(engineFixture.holder()).isPresent();
@@ -160,14 +160,14 @@ class CallAsyncTest {
     @Test
     void theResultFailsWithTheExceptionOfTheWorkAndTheLockIsReleased() {
         IOException problem = new IOException("no file");
-        CompletableFuture<String> result = call(lease -> work.thenApply(value -> value + "!"));
+        CompletableFuture<String> result = call(_ -> work.thenApply(value -> value + "!"));
         work.completeExceptionally(problem);
         settle();
         assertThat(failureOf(result)).isSameAs(problem);
         assertThat(engineFixture.holder()).isEmpty();
 
         IllegalStateException thrown = new IllegalStateException("no stage");
-        assertThat(failureOf(call(lease -> {
+        assertThat(failureOf(call(_ -> {
                     throw thrown;
                 })))
                 .isSameAs(thrown);
@@ -177,13 +177,13 @@ class CallAsyncTest {
     @Test
     @SuppressWarnings("NullAway") // a body without NullAway may return null
     void aBodyWithoutAStageReleasesTheLock() {
-        assertThat(failureOf(call(lease -> null))).isInstanceOf(NullPointerException.class);
+        assertThat(failureOf(call(_ -> null))).isInstanceOf(NullPointerException.class);
         assertThat(engineFixture.holder()).isEmpty();
     }
 
     @Test
     void theResultFailsIfTheLeaseWasLostDuringTheWork() {
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
         engineFixture.store.evict(EngineFixture.NAME);
         work.complete("done");
         settle();
@@ -192,7 +192,7 @@ class CallAsyncTest {
 
     @Test
     void aLossDuringWorkThatFailsIsASuppressedException() {
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
         engineFixture.store.evict(EngineFixture.NAME);
         work.completeExceptionally(new IOException("no file"));
         settle();
@@ -217,14 +217,14 @@ class CallAsyncTest {
             CompletableFuture<String> _ = engineFixture
                     .manager
                     .lock("blocks/" + i)
-                    .callAsync(HOUR, lease -> {
+                    .callAsync(HOUR, _ -> {
                         engineFixture.blockFor(HOUR);
                         return work;
                     });
         }
         settle();
         AtomicInteger bodies = new AtomicInteger();
-        CompletableFuture<String> result = lock.callAsync(HOUR, lease -> {
+        CompletableFuture<String> result = lock.callAsync(HOUR, _ -> {
             bodies.incrementAndGet();
             return work;
         });
@@ -239,20 +239,20 @@ class CallAsyncTest {
     @Test
     void theResultFailsWithTheExceptionsOfAcquire() {
         engineFixture.acquireByOtherClient(HOUR);
-        CompletableFuture<String> late = engineFixture.lock.callAsync(Duration.ofSeconds(3), lease -> work);
+        CompletableFuture<String> late = engineFixture.lock.callAsync(Duration.ofSeconds(3), _ -> work);
         engineFixture.clock.advance(Duration.ofSeconds(3));
         settle();
         assertThat(failureOf(late)).isInstanceOf(LockTimeoutException.class);
-        assertThatThrownBy(() -> engineFixture.lock.callAsync(Duration.ofNanos(-1), lease -> work))
+        assertThatThrownBy(() -> engineFixture.lock.callAsync(Duration.ofNanos(-1), _ -> work))
                 .isInstanceOf(IllegalArgumentException.class);
         engineFixture.close();
-        assertThat(failureOf(call(lease -> work))).isInstanceOf(IllegalStateException.class);
+        assertThat(failureOf(call(_ -> work))).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
     void theResultCompletesAlthoughTheManagerIsClosedBeforeTheRelease() {
-        CompletableFuture<String> result = call(lease -> work);
-        engineFixture.backend.onAcquire(step -> {
+        CompletableFuture<String> result = call(_ -> work);
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(HOUR);
             throw ScriptedBackend.noAnswer();
         });
@@ -275,7 +275,7 @@ class CallAsyncTest {
                 CompletableFuture<String> result = manager.lock("lock " + i % locks)
                         .callAsync(
                                 HOUR,
-                                lease -> new CompletableFuture<String>()
+                                _ -> new CompletableFuture<String>()
                                         .completeOnTimeout("done", randomNanos(), TimeUnit.NANOSECONDS));
                 spinFor(randomNanos());
                 result.cancel(true);
@@ -299,7 +299,7 @@ class CallAsyncTest {
 
     @Test
     void aTimeoutOfTheResultKeepsTheLockUntilTheWorkHasEnded() {
-        CompletableFuture<String> result = call(lease -> work);
+        CompletableFuture<String> result = call(_ -> work);
 
         assertThat(failureOf(result.orTimeout(1, TimeUnit.MILLISECONDS))).isInstanceOf(TimeoutException.class);
         engineFixture.clock.advance(HOUR);
@@ -315,7 +315,7 @@ class CallAsyncTest {
     void resultsDoNotWaitForTheReleasesOfOtherCalls() {
         CompletableFuture<String> work = new CompletableFuture<>();
         List<CompletableFuture<String>> results = IntStream.range(0, 100)
-                .mapToObj(i -> engineFixture.manager.lock("lock " + i).callAsync(Duration.ZERO, lease -> work))
+                .mapToObj(i -> engineFixture.manager.lock("lock " + i).callAsync(Duration.ZERO, _ -> work))
                 .toList();
         engineFixture.clock.advance(Duration.ZERO);
         engineFixture.backend.onRelease(step -> {

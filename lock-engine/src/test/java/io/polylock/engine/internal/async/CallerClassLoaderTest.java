@@ -44,7 +44,7 @@ class CallerClassLoaderTest {
     void aStageAfterAnAcquisition() throws Exception {
         Lease holder = lock.acquire(WAIT);
         CompletableFuture<Seen> stage =
-                inApplication(() -> lock.acquireAsync(WAIT)).thenApply(lease -> new Seen());
+                inApplication(() -> lock.acquireAsync(WAIT)).thenApply(_ -> new Seen());
 
         holder.close();
 
@@ -56,7 +56,7 @@ class CallerClassLoaderTest {
         DistributedLock permits = lock.withPermits(2);
         List<Lease> holders = List.of(permits.acquire(WAIT), permits.acquire(WAIT));
         CompletableFuture<Seen> stage =
-                inApplication(() -> permits.acquireAsync(WAIT)).thenApply(lease -> new Seen());
+                inApplication(() -> permits.acquireAsync(WAIT)).thenApply(_ -> new Seen());
 
         holders.forEach(Lease::close);
 
@@ -67,7 +67,7 @@ class CallerClassLoaderTest {
     void aStageAfterAFailure() throws Exception {
         Lease holder = lock.acquire(WAIT);
         CompletableFuture<Seen> stage =
-                inApplication(() -> lock.acquireAsync(WAIT)).handle((lease, failure) -> new Seen());
+                inApplication(() -> lock.acquireAsync(WAIT)).handle((_, _) -> new Seen());
 
         manager.close();
 
@@ -79,11 +79,11 @@ class CallerClassLoaderTest {
     void theBodyOfAnAsynchronousCallAndAStageAfterIt() throws Exception {
         CompletableFuture<Seen> body = new CompletableFuture<>();
         CompletableFuture<String> work = new CompletableFuture<>();
-        CompletableFuture<Seen> stage = inApplication(() -> lock.callAsync(WAIT, lease -> {
+        CompletableFuture<Seen> stage = inApplication(() -> lock.callAsync(WAIT, _ -> {
                     body.complete(new Seen());
                     return work;
                 }))
-                .thenApply(value -> new Seen());
+                .thenApply(_ -> new Seen());
 
         assertThat(body.get().loader).isSameAs(application);
         work.complete("done");
@@ -97,7 +97,7 @@ class CallerClassLoaderTest {
         for (int i = 0; i < 2; i++) {
             CompletableFuture<Seen> action = inApplication(() -> {
                 CompletableFuture<Seen> seen = new CompletableFuture<>();
-                lease.onLost(cause -> seen.complete(new Seen()));
+                lease.onLost(_ -> seen.complete(new Seen()));
                 return seen;
             });
 

@@ -52,7 +52,7 @@ class SilentServerAsyncTest {
     void silence() {
         backend.silent = name -> name.value().startsWith("silent/");
         store.onRelease(release -> {
-            if (backend.silent.test(store.requestsOfThread.get().get(0).name())) {
+            if (backend.silent.test(store.requestsOfThread.get().getFirst().name())) {
                 throw ScriptedBackend.noAnswer();
             }
             return release.get();
@@ -109,7 +109,7 @@ class SilentServerAsyncTest {
     @Test
     void allUnknownRequestsAreUndoneAlsoIfTheirServerWasNotKnownAtFirst() {
         Sharding known = topology;
-        topology = name -> "";
+        topology = _ -> "";
         List<String> names = names("silent", 2_000);
         var calls = ask(names);
         fixture.clock.advance(Duration.ZERO);
@@ -117,7 +117,7 @@ class SilentServerAsyncTest {
 
         fixture.clock.advance(WAIT);
         assertThat(calls).allMatch(CompletableFuture::isCompletedExceptionally);
-        backend.silent = name -> false;
+        backend.silent = _ -> false;
         fixture.clock.advance(Duration.ofSeconds(10));
 
         assertThat(names).noneMatch(name -> fixture.manager.holder(name).isPresent());

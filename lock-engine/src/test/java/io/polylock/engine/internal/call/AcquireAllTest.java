@@ -317,7 +317,7 @@ class AcquireAllTest {
     @Test
     void aFailedCallWaitsForOneReleaseOnlyIfTheStoreDoesNotAnswer() throws Exception {
         acquireByOtherClient("d", HOUR);
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });
@@ -358,7 +358,7 @@ class AcquireAllTest {
     @Test
     void closingWaitsForTwoTimeLimitsOnlyIfTheStoreDoesNotAnswer() throws Exception {
         Leases leases = acquireAll(numbered(600), HOUR);
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });

@@ -222,7 +222,7 @@ class BlockingAcquireTest {
 
     @Test
     void noRequestIsPendingAfterTheDeadline() throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(
                     last(engineFixture.backend.acquires).request().answerWithin());
             throw ScriptedBackend.noAnswer();
@@ -234,7 +234,7 @@ class BlockingAcquireTest {
     @ParameterizedTest
     @ValueSource(longs = {0, -1, Long.MIN_VALUE})
     void pausesBetweenRequestsIfTheReportedTtlHasEnded(long freeInSeconds) throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             if (engineFixture.backend.acquires.size() > 100) {
                 throw new LockBackendException(Outcome.REFUSED, "hot loop");
             }
@@ -247,14 +247,14 @@ class BlockingAcquireTest {
     @Test
     void theLongestTtlOfAHolderDoesNotOverflow() throws Exception {
         engineFixture.backend.onAcquire(
-                step -> new Acquisition.Contended(Optional.of(Duration.ofSeconds(Long.MAX_VALUE, 999_999_999))));
+                _ -> new Acquisition.Contended(Optional.of(Duration.ofSeconds(Long.MAX_VALUE, 999_999_999))));
         assertThat(timeUntil(LockTimeoutException.class, WAIT)).isEqualTo(WAIT);
     }
 
     @Test
     void pollsALockWhoseTtlIsNotReported() throws Exception {
         try (EngineFixture plain = EngineFixture.withoutFeature(ReadLeases.class)) {
-            plain.backend.onAcquire(step -> new Acquisition.Contended(Optional.empty()));
+            plain.backend.onAcquire(_ -> new Acquisition.Contended(Optional.empty()));
 
             assertThat(plain.failureOf(() -> plain.lock.acquire(Duration.ofMinutes(1))))
                     .isInstanceOf(LockTimeoutException.class);
@@ -264,7 +264,7 @@ class BlockingAcquireTest {
     }
 
     private void answerEachRequestWith(Outcome outcome) {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             throw new LockBackendException(outcome, "scripted");
         });
     }

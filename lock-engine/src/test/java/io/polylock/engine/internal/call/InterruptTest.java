@@ -79,7 +79,7 @@ class InterruptTest {
 
     @Test
     void anInterruptedRequestThatWasNotAppliedIsNotUndone() {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             Thread.currentThread().interrupt();
             throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
         });

@@ -72,14 +72,14 @@ class TryAcquireTest {
     @Test
     void theTimeLimitOfARequestIsTheOneOfTheManager() {
         engineFixture.acquire();
-        assertThat(engineFixture.backend.acquires.get(0).request().answerWithin())
+        assertThat(engineFixture.backend.acquires.getFirst().request().answerWithin())
                 .isEqualTo(EngineFixture.TIMEOUT);
     }
 
     @Test
     void theTimeLimitOfARequestIsNotLongerThanTheTtl() {
         engineFixture.acquire(engineFixture.lock.withTtl(Duration.ofMillis(300)));
-        assertThat(engineFixture.backend.acquires.get(0).request().answerWithin())
+        assertThat(engineFixture.backend.acquires.getFirst().request().answerWithin())
                 .isEqualTo(Duration.ofMillis(300));
     }
 

@@ -77,7 +77,7 @@ class SharedTimerTest {
     @Test
     void doesNotRunATaskThatAnotherOneCancelsAtTheSameTime() {
         List<LockClock.Scheduled> second = new ArrayList<>();
-        sharedTimer.after(Duration.ofSeconds(1), () -> second.get(0).cancel());
+        sharedTimer.after(Duration.ofSeconds(1), () -> second.getFirst().cancel());
         second.add(after(1, "cancelled"));
         clock.advance(Duration.ofSeconds(2));
         assertThat(done).isEmpty();

@@ -41,7 +41,7 @@ class EventPublisherTest {
 
     /** Returns the identifier of the first lease, which depends on the tests before. */
     private long leaseId() {
-        return listener.eventsOf(LockEvent.Acquired.class).get(0).leaseId();
+        return listener.eventsOf(LockEvent.Acquired.class).getFirst().leaseId();
     }
 
     @Test
@@ -168,7 +168,8 @@ class EventPublisherTest {
         });
         engineFixture.acquire();
         engineFixture.clock.advance(Duration.ofSeconds(12));
-        Duration sent = Duration.ofNanos(engineFixture.backend.renewals.get(0).atNanos());
+        Duration sent =
+                Duration.ofNanos(engineFixture.backend.renewals.getFirst().atNanos());
         assertThat(listener.eventsOf(LockEvent.Renewed.class))
                 .containsExactly(new LockEvent.Renewed(
                         EngineFixture.NAME,
@@ -202,7 +203,7 @@ class EventPublisherTest {
         engineFixture.store.evict(EngineFixture.NAME);
         engineFixture.clock.advance(EngineFixture.TTL);
         Duration renewed =
-                Duration.ofNanos(engineFixture.backend.renewals.get(0).atNanos());
+                Duration.ofNanos(engineFixture.backend.renewals.getFirst().atNanos());
         assertThat(listener.eventsOf(LockEvent.Lost.class))
                 .containsExactly(new LockEvent.Lost(EngineFixture.NAME, LossCause.REVOKED, renewed, leaseId()));
     }
@@ -250,7 +251,7 @@ class EventPublisherTest {
     @Test
     void reportsAnUnknownReleaseAndTheOutcomeOfItsRepetition() {
         Lease lease = engineFixture.acquire();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         lease.release();
@@ -305,7 +306,7 @@ class EventPublisherTest {
 
     @Test
     void reportsAnUndoThatExceedsTheCapacity() {
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         for (int i = 0; i < UNDO_CAPACITY; i++) {

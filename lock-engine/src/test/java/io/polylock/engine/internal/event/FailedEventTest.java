@@ -86,7 +86,7 @@ class FailedEventTest {
     @ParameterizedTest
     @EnumSource
     void eachCallThatTheStoreRefusesIsReportedOnce(Call call) throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(REQUEST);
             throw new LockBackendException(Outcome.REFUSED, "no right");
         });
@@ -97,7 +97,7 @@ class FailedEventTest {
     @ParameterizedTest
     @EnumSource
     void eachCallWithoutAnAnswerIsReportedOnce(Call call) throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         runToItsEnd(call);
@@ -110,7 +110,7 @@ class FailedEventTest {
 
     @Test
     void aFailureThatTheCallSurvivesIsNotReported() throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.backend.onAcquire(next -> next.get());
             throw ScriptedBackend.noAnswer();
         });

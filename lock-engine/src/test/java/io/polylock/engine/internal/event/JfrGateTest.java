@@ -55,7 +55,7 @@ class JfrGateTest {
     private static RecordedEvent one(List<RecordedEvent> events, String name) {
         return events.stream()
                 .filter(event -> event.getEventType().getName().equals("io.polylock." + name))
-                .reduce((one, two) -> {
+                .reduce((_, _) -> {
                     throw new AssertionError("two of " + name);
                 })
                 .orElseThrow();

@@ -175,7 +175,7 @@ class ListenerTest {
 
     @Test
     void closingLogsTheEventsThatABlockedListenerHasMissed() {
-        ListenerDispatcher lane = new ListenerDispatcher(listener, task -> {});
+        ListenerDispatcher lane = new ListenerDispatcher(listener, _ -> {});
         try (LogCapture log = new LogCapture()) {
             tell(lane, ListenerDispatcher.CAPACITY + 3);
             assertThat(log.messages()).isEmpty();
@@ -186,7 +186,7 @@ class ListenerTest {
 
     @Test
     void anEventIsDroppedIfNoThreadCanBeCreated() {
-        ListenerDispatcher lane = new ListenerDispatcher(listener, task -> {
+        ListenerDispatcher lane = new ListenerDispatcher(listener, _ -> {
             throw new OutOfMemoryError("unable to create native thread");
         });
         try (LogCapture log = new LogCapture()) {

@@ -75,7 +75,7 @@ class LeadershipTest {
     }
 
     private void cutOffRenewals() {
-        fixture.backend.onRenew(request -> {
+        fixture.backend.onRenew(_ -> {
             throw ScriptedBackend.noAnswer();
         });
     }
@@ -267,7 +267,7 @@ class LeadershipTest {
     @Test
     void permitsKeepThatManyCandidatesActive() throws Exception {
         List<Leadership> all = IntStream.range(0, 5)
-                .mapToObj(i -> lead(fixture.lock.withPermits(3), Duration.ZERO))
+                .mapToObj(_ -> lead(fixture.lock.withPermits(3), Duration.ZERO))
                 .toList();
         assertThat(terms).extracting(Lease::permit).containsExactlyInAnyOrder(1, 2, 3);
 
@@ -279,11 +279,11 @@ class LeadershipTest {
     @Test
     void failuresAreLoggedAndThoseOfTheStoreOnceAMinute() {
         try (LogCapture log = new LogCapture()) {
-            fixture.backend.onAcquire(request -> {
+            fixture.backend.onAcquire(_ -> {
                 throw new LockBackendException(Outcome.REFUSED, "wrong password");
             });
             AssertionError failure = new AssertionError("broken task");
-            fixture.lock.lead(lease -> {
+            fixture.lock.lead(_ -> {
                 throw failure;
             });
             fixture.clock.advance(Duration.ofMillis(90_500));
@@ -303,8 +303,7 @@ class LeadershipTest {
 
         fixture.run(() -> {
             Thread.currentThread().setContextClassLoader(ofCaller);
-            return fixture.lock.lead(
-                    lease -> ofTask.complete(Thread.currentThread().getContextClassLoader()));
+            return fixture.lock.lead(_ -> ofTask.complete(Thread.currentThread().getContextClassLoader()));
         });
 
         assertThat(ofTask).isCompletedWithValue(ofCaller);
@@ -314,7 +313,7 @@ class LeadershipTest {
     void aTaskThatClosesTheManagerLeavesOtherHoldersTheirGrace() {
         Lease other = fixture.acquire(fixture.manager.lock("other"));
         CompletableFuture<Boolean> interruptedAfterwards = new CompletableFuture<>();
-        fixture.lock.lead(lease -> {
+        fixture.lock.lead(_ -> {
             fixture.manager.close();
             interruptedAfterwards.complete(Thread.currentThread().isInterrupted());
         });

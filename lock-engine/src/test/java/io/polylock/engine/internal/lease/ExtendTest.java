@@ -74,7 +74,7 @@ class ExtendTest {
     void aLeaseIsStillRenewedAfterAnExtensionWithoutAnAnswer() throws Exception {
         Lease lease = engineFixture.acquire();
         engineFixture.clock.advance(Duration.ofMillis(8_500)); // the renewal becomes due during the request
-        engineFixture.backend.onRenew(step -> {
+        engineFixture.backend.onRenew(_ -> {
             engineFixture.backend.onRenew(Supplier::get);
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
@@ -126,7 +126,7 @@ class ExtendTest {
     @Test
     void aLostAnswerDoesNotUseUpAShortLease() throws Exception {
         Lease lease = engineFixture.acquire(lock.withTtl(SECOND));
-        engineFixture.backend.onRenew(step -> {
+        engineFixture.backend.onRenew(_ -> {
             engineFixture.backend.onRenew(Supplier::get);
             engineFixture.blockFor(ScriptedBackend.last(engineFixture.backend.renewals)
                     .request()

@@ -53,7 +53,7 @@ class LeaseTest {
     @Test
     void releaseReturnsUnknownIfTheBackendThrowsAnError() {
         Lease lease = engineFixture.acquire();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw new StackOverflowError("of the client");
         });
         assertThat(lease.release()).isEqualTo(ReleaseOutcome.UNKNOWN);
@@ -129,8 +129,8 @@ class LeaseTest {
         engineFixture.clock.advance(Duration.ofSeconds(10));
         assertThat(engineFixture.backend.renewals).hasSize(1);
         engineFixture.run(lease::release);
-        assertThat(engineFixture.backend.releases.get(0).atNanos()
-                        - engineFixture.backend.renewals.get(0).atNanos())
+        assertThat(engineFixture.backend.releases.getFirst().atNanos()
+                        - engineFixture.backend.renewals.getFirst().atNanos())
                 .isEqualTo(Duration.ofSeconds(1).toNanos());
         assertThat(engineFixture.holder()).isEmpty();
     }
@@ -219,7 +219,7 @@ class LeaseTest {
 
     @Test
     void theExceptionOfTheBodyHasTheLossAsSuppressedException() throws Exception {
-        Throwable thrown = engineFixture.failureOf(() -> engineFixture.lock.call(Duration.ZERO, lease -> {
+        Throwable thrown = engineFixture.failureOf(() -> engineFixture.lock.call(Duration.ZERO, _ -> {
             engineFixture.store.evict(EngineFixture.NAME);
             throw new IllegalStateException("of the body");
         }));
@@ -230,7 +230,7 @@ class LeaseTest {
     @Test
     void callReturnsTheResultOfTheBodyAndReleasesTheLock() throws Exception {
         String holder = engineFixture.run(() -> engineFixture.lock.call(
-                Duration.ZERO, lease -> engineFixture.holder().orElseThrow().ownerHint()));
+                Duration.ZERO, _ -> engineFixture.holder().orElseThrow().ownerHint()));
         assertThat(holder).isNotEmpty();
         assertThat(engineFixture.holder()).isEmpty();
     }
@@ -238,7 +238,7 @@ class LeaseTest {
     @Test
     void runReleasesTheLockAfterAnErrorOfTheTask() throws Exception {
         assertThat(engineFixture.failureOf(() -> {
-                    engineFixture.lock.run(Duration.ZERO, lease -> {
+                    engineFixture.lock.run(Duration.ZERO, _ -> {
                         throw new StackOverflowError();
                     });
                     return true;

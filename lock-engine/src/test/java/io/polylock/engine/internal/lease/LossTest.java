@@ -56,7 +56,7 @@ class LossTest {
     @Test
     void aLeaseIsLostWhenItsValidityEndsAndARenewalIsPending() {
         recordLosses(engineFixture.acquire());
-        engineFixture.backend.onRenew(step -> {
+        engineFixture.backend.onRenew(_ -> {
             engineFixture.blockFor(Duration.ofHours(1));
             throw ScriptedBackend.noAnswer();
         });
@@ -212,10 +212,10 @@ class LossTest {
     @Test
     void anExceptionOfALossActionDoesNotStopTheOthers() {
         Lease lease = engineFixture.acquire();
-        lease.onLost(cause -> {
+        lease.onLost(_ -> {
             throw new IllegalStateException("of the action");
         });
-        lease.onLost(cause -> {
+        lease.onLost(_ -> {
             throw new StackOverflowError("of the action");
         });
         recordLosses(lease);
@@ -227,7 +227,7 @@ class LossTest {
     @Test
     void aBlockedLossActionDoesNotDelayThoseOfAnotherLease() {
         Lease slow = engineFixture.acquire(engineFixture.manager.lock("slow").withoutRenewal());
-        slow.onLost(cause -> engineFixture.blockFor(Duration.ofHours(1)));
+        slow.onLost(_ -> engineFixture.blockFor(Duration.ofHours(1)));
         recordLosses(engineFixture.acquire(engineFixture.lock.withoutRenewal()));
         engineFixture.clock.advance(EngineFixture.VALIDITY);
         assertThat(losses).hasSize(1);
@@ -236,7 +236,7 @@ class LossTest {
     @Test
     void aLossActionCanReleaseTheLease() {
         Lease lease = engineFixture.acquire(engineFixture.lock.withoutRenewal());
-        lease.onLost(cause -> lease.release());
+        lease.onLost(_ -> lease.release());
         engineFixture.clock.advance(EngineFixture.VALIDITY);
         assertThat(engineFixture.holder()).isEmpty();
     }
@@ -245,7 +245,7 @@ class LossTest {
     void theLeaseIsNotHeldWhenItsLossActionsRun() {
         Lease lease = engineFixture.acquire();
         List<Boolean> heldWhenTold = new CopyOnWriteArrayList<>();
-        lease.onLost(cause -> heldWhenTold.add(lease.isHeld()));
+        lease.onLost(_ -> heldWhenTold.add(lease.isHeld()));
         engineFixture.store.evict(EngineFixture.NAME);
         engineFixture.clock.advance(Duration.ofSeconds(10));
         assertThat(heldWhenTold).containsExactly(false);

@@ -96,8 +96,8 @@ class RenewalTest {
     void aRenewalHasTheSameTtlAndOwnerTokenAsTheAcquire() {
         engineFixture.acquire();
         engineFixture.clock.advance(INTERVAL);
-        assertThat(engineFixture.backend.renewals.get(0).request().withAnswerWithin(EngineFixture.TIMEOUT))
-                .isEqualTo(engineFixture.backend.acquires.get(0).request());
+        assertThat(engineFixture.backend.renewals.getFirst().request().withAnswerWithin(EngineFixture.TIMEOUT))
+                .isEqualTo(engineFixture.backend.acquires.getFirst().request());
     }
 
     @Test
@@ -110,7 +110,7 @@ class RenewalTest {
         });
         engineFixture.clock.advance(INTERVAL.plusSeconds(5));
         long sinceRenewal = engineFixture.clock.nanoTime()
-                - engineFixture.backend.renewals.get(0).atNanos();
+                - engineFixture.backend.renewals.getFirst().atNanos();
         assertThat(lease.remaining()).isEqualTo(EngineFixture.VALIDITY.minusNanos(sinceRenewal));
     }
 
@@ -166,7 +166,7 @@ class RenewalTest {
         engineFixture.backend.onRenew(step -> {
             if (tries.getAndIncrement() == 0) {
                 engineFixture.blockFor(
-                        engineFixture.backend.renewals.get(0).request().answerWithin());
+                        engineFixture.backend.renewals.getFirst().request().answerWithin());
                 throw ScriptedBackend.noAnswer();
             }
             return step.get();

@@ -228,7 +228,7 @@ class SharedRenewalTest {
     @Test
     void requestsAreNotSplitWhileTheStoreIsUnreachable() {
         acquire(256);
-        engineFixture.backend.onRenewAll(step -> {
+        engineFixture.backend.onRenewAll(_ -> {
             throw new LockBackendException(Outcome.NOT_APPLIED, "no connection");
         });
         engineFixture.clock.advance(EngineFixture.TTL);
@@ -313,9 +313,9 @@ class SharedRenewalTest {
     void aStoreThatDoesNotAnswerDelaysNeitherLossActionsNorOtherManagers() throws InterruptedException {
         Map<String, Duration> lossTimes = new ConcurrentHashMap<>();
         for (Lease lease : acquire(1_000)) {
-            lease.onLost(cause -> lossTimes.put(lease.lockName(), Duration.ofNanos(engineFixture.clock.nanoTime())));
+            lease.onLost(_ -> lossTimes.put(lease.lockName(), Duration.ofNanos(engineFixture.clock.nanoTime())));
         }
-        engineFixture.backend.onRenewAll(step -> {
+        engineFixture.backend.onRenewAll(_ -> {
             engineFixture.blockFor(Duration.ofHours(1));
             throw ScriptedBackend.noAnswer();
         });
@@ -329,7 +329,7 @@ class SharedRenewalTest {
             engineFixture.clock.advance(EngineFixture.TTL.multipliedBy(3));
             assertThat(lossTimes)
                     .hasSize(1_000)
-                    .allSatisfy((name, at) -> assertThat(at).isEqualTo(EngineFixture.VALIDITY));
+                    .allSatisfy((_, at) -> assertThat(at).isEqualTo(EngineFixture.VALIDITY));
             assertThat(Set.copyOf(losses.values())).containsOnly(LossCause.UNREACHABLE);
             assertThat(other.isHeld()).isTrue();
             other.release();
@@ -358,7 +358,7 @@ class SharedRenewalTest {
     @Test
     void noLeaseIsLostIfTheStoreAnswersAgainInTime() {
         List<Lease> leases = acquire(2_000);
-        engineFixture.backend.onRenewAll(step -> {
+        engineFixture.backend.onRenewAll(_ -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });

@@ -79,7 +79,7 @@ class SilentServerTest {
 
     @Test
     void leasesAreRenewedIfTheBackendFailsToNameTheirServer() {
-        Sharding broken = name -> {
+        Sharding broken = _ -> {
             throw new IllegalStateException("no topology");
         };
         try (EngineFixture fixture = new EngineFixture(Set.of(), broken)) {
@@ -93,7 +93,7 @@ class SilentServerTest {
 
     private static <T> T answer(EngineFixture fixture, List<LockRequest> requests, Supplier<T> step) {
         if (requests.stream().map(LockRequest::name).map(BY_PREFIX::serverOf).anyMatch("silent"::equals)) {
-            fixture.blockFor(requests.get(0).answerWithin());
+            fixture.blockFor(requests.getFirst().answerWithin());
             throw ScriptedBackend.noAnswer();
         }
         return step.get();

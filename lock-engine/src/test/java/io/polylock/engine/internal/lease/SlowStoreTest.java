@@ -123,7 +123,7 @@ class SlowStoreTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void aWaitFindsAFreeLockWhoseSignalIsLate(int permits) throws Exception {
-        ReleaseSignals late = (name, listener, answerWithin) -> () -> {};
+        ReleaseSignals late = (_, _, _) -> () -> {};
         LockManager waiting = LockManager.of(
                 DelegatingBackend.withFeature(engineFixture.backend, ReleaseSignals.class, late),
                 ManagerOptions.DEFAULTS.withClock(engineFixture.clock));

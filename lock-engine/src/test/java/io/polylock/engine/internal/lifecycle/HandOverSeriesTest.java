@@ -57,7 +57,7 @@ class HandOverSeriesTest {
             for (int i = 0; i < count; i++) {
                 threads.add(engineFixture.clock.fork(() -> {
                     while (!stopped.get()) {
-                        engineFixture.lock.run(wait, lease -> {
+                        engineFixture.lock.run(wait, _ -> {
                             grantTimes.add(engineFixture.clock.nanoTime());
                             engineFixture.clock.pass(hold);
                         });
@@ -130,7 +130,7 @@ class HandOverSeriesTest {
             busy.clock.advance(Duration.ofMillis(1_500));
             int before = callers.grants();
             CompletableFuture<Integer> waiter =
-                    busy.clock.fork(() -> other.lock(EngineFixture.NAME).call(MINUTE, lease -> callers.grants()));
+                    busy.clock.fork(() -> other.lock(EngineFixture.NAME).call(MINUTE, _ -> callers.grants()));
             assertThat(busy.clock.join(waiter, MINUTE) - before).isLessThanOrEqualTo(longestSeries);
             callers.stop();
         }

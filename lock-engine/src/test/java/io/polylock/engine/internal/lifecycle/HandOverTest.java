@@ -40,7 +40,7 @@ class HandOverTest {
     private final EngineFixture engineFixture = new EngineFixture();
 
     private void loseReleases() {
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
     }
@@ -150,7 +150,7 @@ class HandOverTest {
         assertThat(release(lease)).isEqualTo(ReleaseOutcome.UNKNOWN);
 
         Lease newLease = engineFixture.clock.join(waiter, Duration.ofSeconds(1));
-        assertThat(engineFixture.backend.handOvers.get(0).request().owner())
+        assertThat(engineFixture.backend.handOvers.getFirst().request().owner())
                 .isNotEqualTo(last(engineFixture.backend.acquires).request().owner());
         engineFixture.clock.advance(MINUTE);
         assertThat(newLease.isHeld()).isTrue();
@@ -161,11 +161,11 @@ class HandOverTest {
     void theHandOverIsUndoneOnlyAfterTheStoreHasAnsweredTheReleaseOfTheGiver() throws Exception {
         Lease lease = engineFixture.acquire();
         CompletableFuture<Lease> waiter = engineFixture.startWaiter(MINUTE);
-        engineFixture.backend.onHandOver(step -> {
+        engineFixture.backend.onHandOver(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         loseReleases();
-        var giver = engineFixture.backend.acquires.get(0).request().owner();
+        var giver = engineFixture.backend.acquires.getFirst().request().owner();
         release(lease);
         engineFixture.clock.advance(Duration.ofSeconds(10));
         assertThat(engineFixture.backend.releases)
@@ -174,7 +174,7 @@ class HandOverTest {
         engineFixture.backend.onRelease(Supplier::get);
         engineFixture.clock.advance(Duration.ofSeconds(10));
         assertThat(waiter).isCompleted();
-        var heir = engineFixture.backend.handOvers.get(0).request().owner();
+        var heir = engineFixture.backend.handOvers.getFirst().request().owner();
         assertThat(engineFixture.backend.releases)
                 .filteredOn(call -> call.request().owner().equals(heir))
                 .hasSize(2);

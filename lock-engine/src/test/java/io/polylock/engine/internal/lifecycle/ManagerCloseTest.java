@@ -227,7 +227,7 @@ class ManagerCloseTest {
             engineFixture.blockFor(Duration.ofHours(1));
             return step.get();
         });
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         for (int i = 0; i < 3; i++) {
@@ -245,7 +245,7 @@ class ManagerCloseTest {
         ScriptedBackend scriptedBackend = new ScriptedBackend(MemoryLockBackend.create(), LockClock.system());
         try (LockManager locks = LockManager.of(scriptedBackend, withoutGrace)) {
             Lease lease = locks.lock("threads").withTtl(Duration.ofSeconds(6)).acquire(Duration.ZERO);
-            lease.onLost(cause -> {});
+            lease.onLost(_ -> {});
             waitUntil(() -> !scriptedBackend.renewals.isEmpty());
             assertThat(polylockThreadsExcept(before)).isNotEmpty();
         }

@@ -201,7 +201,7 @@ class MinHoldTest {
     @Test
     void aReleaseWithoutAnAnswerIsRepeated() {
         engineFixture.acquire(lock).release();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         advanceTo(MIN_HOLD);

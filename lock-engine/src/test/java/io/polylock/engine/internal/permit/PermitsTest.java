@@ -117,7 +117,7 @@ class PermitsTest {
         fixture.acquire(tooLong.withPermits(1)).close();
         DistributedLock longest = fixture.manager.lock("😀".repeat(240)).withPermits(100);
         assertThat(IntStream.range(0, 100)
-                        .map(i -> fixture.acquire(longest).permit())
+                        .map(_ -> fixture.acquire(longest).permit())
                         .max())
                 .hasValue(100);
     }
@@ -168,7 +168,7 @@ class PermitsTest {
 
     @Test
     void aSearchEndsAtTheFirstFailure() {
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
 
@@ -182,7 +182,7 @@ class PermitsTest {
     @Test
     void aProbeWithoutAnAnswerIsNotTakenForPermitsThatAreHeld() {
         takeByOtherClient(fixture, 10);
-        backend.onRenewAll(request -> {
+        backend.onRenewAll(_ -> {
             throw ScriptedBackend.noAnswer();
         });
 
@@ -193,7 +193,7 @@ class PermitsTest {
     void anInterruptedProbeKeepsTheFailureOfTheBackend() throws Exception {
         takeByOtherClient(fixture, 10);
         LockBackendException failure = ScriptedBackend.noAnswer();
-        backend.onRenewAll(request -> {
+        backend.onRenewAll(_ -> {
             Thread.currentThread().interrupt();
             throw failure;
         });
@@ -222,7 +222,7 @@ class PermitsTest {
     void oneWaitingCallAsksOnceMoreForEachPermitAfterItsSubscription() {
         List<LockRequest> others = takeByOtherClient(fixture, 16);
         AtomicInteger subscriptions = new AtomicInteger();
-        backend.onWatch(signals -> subscriptions.incrementAndGet());
+        backend.onWatch(_ -> subscriptions.incrementAndGet());
         CompletableFuture<Lease> waiter = startWaiter(16, MINUTE);
         fixture.clock.advance(Duration.ofSeconds(3));
 
@@ -240,9 +240,9 @@ class PermitsTest {
     void callsAreServedInOrderAndKeepTheSubscriptions() {
         List<LockRequest> others = takeByOtherClient(fixture, 2);
         AtomicInteger subscriptions = new AtomicInteger();
-        backend.onWatch(signals -> subscriptions.incrementAndGet());
+        backend.onWatch(_ -> subscriptions.incrementAndGet());
         List<CompletableFuture<Lease>> waiters =
-                IntStream.range(0, 5).mapToObj(i -> startWaiter(2, MINUTE)).toList();
+                IntStream.range(0, 5).mapToObj(_ -> startWaiter(2, MINUTE)).toList();
         int requests = backend.acquires.size();
 
         fixture.otherClient.release(others.get(1));
@@ -325,7 +325,7 @@ class PermitsTest {
         takeByOtherClient(fixture, 4);
         CompletableFuture<Lease> waiter = startWaiter(4, Duration.ofSeconds(20));
 
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         fixture.clock.advance(Duration.ofSeconds(20));
@@ -336,7 +336,7 @@ class PermitsTest {
 
     @Test
     void aWaitOutlastsAnOutage() {
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         CompletableFuture<Lease> waiter = startWaiter(4, MINUTE);
@@ -356,7 +356,7 @@ class PermitsTest {
         List<CompletableFuture<Lease>> waiters = List.of(startWaiter(2, MINUTE), startWaiter(2, MINUTE));
         LockBackendException refusal = new LockBackendException(Outcome.REFUSED, "no right");
 
-        backend.onAcquire(request -> {
+        backend.onAcquire(_ -> {
             throw refusal;
         });
         fixture.clock.advance(Duration.ofSeconds(6));
@@ -381,7 +381,7 @@ class PermitsTest {
     @Test
     void aBlockingCallGetsItsPermitWhileStagesBlockTheThreadsThatCompleteFutures() {
         for (String name : List.of("a", "b")) {
-            var _ = fixture.manager.lock(name).callAsync(MINUTE, lease -> {
+            var _ = fixture.manager.lock(name).callAsync(MINUTE, _ -> {
                 fixture.blockFor(Duration.ofSeconds(5));
                 return CompletableFuture.completedFuture(true);
             });

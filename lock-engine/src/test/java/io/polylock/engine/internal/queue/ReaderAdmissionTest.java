@@ -28,7 +28,7 @@ class ReaderAdmissionTest {
     private final Collection<Waiter> counting = new AbstractCollection<>() {
         @Override
         public Iterator<Waiter> iterator() {
-            return queue.stream().peek(waiter -> visits++).iterator();
+            return queue.stream().peek(_ -> visits++).iterator();
         }
 
         @Override

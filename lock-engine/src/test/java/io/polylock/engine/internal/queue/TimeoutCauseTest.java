@@ -62,7 +62,7 @@ class TimeoutCauseTest {
     private Throwable failureOf(CompletableFuture<?> call) {
         fixture.clock.advance(WAIT);
         assertThat(call).isCompletedExceptionally();
-        return call.handle((value, failure) -> Futures.withoutWrapper(failure)).join();
+        return call.handle((_, failure) -> Futures.withoutWrapper(failure)).join();
     }
 
     private Throwable failureOf(CallKind call, DistributedLock lock, Duration wait) {
@@ -137,7 +137,7 @@ class TimeoutCauseTest {
         fixture.clock.advance(Duration.ZERO);
         CompletableFuture<Lease> later = call.acquire(fixture.clock, lock, WAIT);
         fixture.clock.advance(Duration.ZERO);
-        held.get(0).close();
+        held.getFirst().close();
 
         assertThat(failureOf(later))
                 .isInstanceOf(LockTimeoutException.class)
@@ -249,7 +249,7 @@ class TimeoutCauseTest {
     @Test
     void aTakenLockIsNoFailureWhileTheLastRequestOfAWaitIsUndone() throws Exception {
         fixture.acquireByOtherClient(MINUTE);
-        fixture.backend.onAcquire(step -> {
+        fixture.backend.onAcquire(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         fixture.backend.onRelease(step -> {
@@ -283,7 +283,7 @@ class TimeoutCauseTest {
             var _ = step.get();
             throw ScriptedBackend.noAnswer();
         });
-        fixture.backend.onRelease(step -> {
+        fixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         assertThatThrownBy(lock::tryAcquire).hasMessage("no answer");

@@ -72,7 +72,7 @@ class TurnsTest {
             threads.add(clock.fork(() -> {
                 while (!stopped.get()) {
                     long start = clock.nanoTime();
-                    lock.run(MINUTE, lease -> {
+                    lock.run(MINUTE, _ -> {
                         waits.add(Duration.ofNanos(clock.nanoTime() - start));
                         grants.incrementAndGet();
                         clock.pass(MILLISECOND);
@@ -118,7 +118,7 @@ class TurnsTest {
     @ParameterizedTest
     @CsvSource({"8, 2, 0", "8, 2, 5", "16, 1, 0", "16, 1, 5", "2, 1, 0"})
     void eachManagerGetsItsTurn(int managers, int threadsEach, int millisBetweenCalls) {
-        IntStream.range(0, managers).forEach(i -> new Client());
+        IntStream.range(0, managers).forEach(_ -> new Client());
         for (int i = 0; i < managers * threadsEach; i++) {
             clients.get(i % managers).startWorking(Duration.ofMillis(millisBetweenCalls));
         }
@@ -147,7 +147,7 @@ class TurnsTest {
     void aSeriesServesAllCallsThatWaitedAtItsStart() throws Exception {
         Lease held = new Client().acquire();
         Client busy = new Client();
-        IntStream.range(0, 10).forEach(i -> busy.startWorking(Duration.ZERO));
+        IntStream.range(0, 10).forEach(_ -> busy.startWorking(Duration.ZERO));
         clock.advance(Duration.ofMillis(20));
         CompletableFuture<Lease> other = new Client().startWaiting();
 
@@ -252,7 +252,7 @@ class TurnsTest {
     @ValueSource(ints = {1, 3})
     void eachFrozenManagerDelaysTheNextOneByLessThanHalfASecond(int frozen) throws Exception {
         Lease held = new Client().acquire();
-        IntStream.range(0, frozen).forEach(i -> subscribeFrozenClient());
+        IntStream.range(0, frozen).forEach(_ -> subscribeFrozenClient());
         CompletableFuture<Lease> call = new Client().startWaiting();
 
         run(held::release);
@@ -326,7 +326,7 @@ class TurnsTest {
     void aBusyManagerPausesLongOnlyOnceForAFrozenOne(int threadsOfManager, int millisBetweenCalls) {
         subscribeFrozenClient();
         Client busy = new Client();
-        IntStream.range(0, threadsOfManager).forEach(i -> busy.startWorking(Duration.ofMillis(millisBetweenCalls)));
+        IntStream.range(0, threadsOfManager).forEach(_ -> busy.startWorking(Duration.ofMillis(millisBetweenCalls)));
         clock.advance(Duration.ofMillis(600));
         waits.clear();
 

@@ -56,7 +56,7 @@ class WaitQueueTest {
         for (int i = 0; i < 40; i++) {
             int number = i;
             all.add(engineFixture.clock.fork(() -> {
-                engineFixture.lock.run(MINUTE, lease -> {
+                engineFixture.lock.run(MINUTE, _ -> {
                     served.add(number);
                     engineFixture.clock.pass(Duration.ofMillis(1));
                 });
@@ -198,7 +198,7 @@ class WaitQueueTest {
 
     @Test
     void aWaiterTimesOutWhileTheRequestOfTheFirstWaiterIsPending() throws Exception {
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(EngineFixture.TIMEOUT);
             throw ScriptedBackend.noAnswer();
         });
@@ -356,7 +356,7 @@ class WaitQueueTest {
         assertThat(waitQueues.size()).isEqualTo(1);
         all.forEach(waiter -> assertThat(waitQueues.leave(waiter)).isEmpty());
         assertThat(waitQueues.size()).isZero();
-        waitQueues.join(all.get(0)); // a waiter that has left cannot join again
+        waitQueues.join(all.getFirst()); // a waiter that has left cannot join again
         assertThat(waitQueues.size()).isZero();
     }
 
@@ -396,7 +396,7 @@ class WaitQueueTest {
 
     @Test
     void aSlowSubscriptionDelaysNoRequest() throws Exception {
-        engineFixture.backend.onWatch(listener -> engineFixture.blockFor(EngineFixture.TIMEOUT));
+        engineFixture.backend.onWatch(_ -> engineFixture.blockFor(EngineFixture.TIMEOUT));
         var holder = engineFixture.acquireByOtherClient(HOUR);
         CompletableFuture<Lease> waiting = engineFixture.startWaiter(HOUR);
 
@@ -408,7 +408,7 @@ class WaitQueueTest {
 
     @Test
     void aRequestIsRepeatedIfTheSubscriptionWasConfirmedBeforeItsAnswer() throws Exception {
-        engineFixture.backend.onWatch(listener -> engineFixture.blockFor(Duration.ofMillis(20)));
+        engineFixture.backend.onWatch(_ -> engineFixture.blockFor(Duration.ofMillis(20)));
         var holder = engineFixture.acquireByOtherClient(HOUR);
         engineFixture.backend.onAcquire(step -> {
             var answer = step.get();
@@ -429,7 +429,7 @@ class WaitQueueTest {
     @Test
     void aWaitThatIsShorterThanARoundTripSaysSo() throws Exception {
         Duration wait = Duration.ofMillis(1);
-        engineFixture.backend.onAcquire(step -> {
+        engineFixture.backend.onAcquire(_ -> {
             engineFixture.blockFor(wait);
             throw ScriptedBackend.noAnswer();
         });

@@ -67,7 +67,12 @@ class UndoQueueTest {
         assertThat(engineFixture.backend.releases)
                 .allMatch(call -> call.request()
                         .owner()
-                        .equals(engineFixture.backend.acquires.get(0).request().owner()));
+                        .equals(engineFixture
+                                .backend
+                                .acquires
+                                .getFirst()
+                                .request()
+                                .owner()));
     }
 
     @Test
@@ -131,7 +136,7 @@ class UndoQueueTest {
     void givesUpAfterTheTtlHasEnded() {
         loseAcquireAnswers();
         acquireWithUnknownOutcome();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         engineFixture.clock.advance(Duration.ofSeconds(66));
@@ -159,7 +164,7 @@ class UndoQueueTest {
     @Test
     void dropsTheUndosAboveItsCapacity() {
         loseAcquireAnswers();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         for (int i = 0; i < CAPACITY + 100; i++) {
@@ -178,7 +183,7 @@ class UndoQueueTest {
                     .map(name -> usual.acquire(usual.manager.lock(name)))
                     .toList();
             loseAcquireAnswers(usual);
-            usual.backend.onRelease(step -> {
+            usual.backend.onRelease(_ -> {
                 throw ScriptedBackend.noAnswer();
             });
             names.subList(2_000, 4_000).forEach(name -> acquireWithUnknownOutcome(usual.manager.lock(name)));
@@ -198,7 +203,7 @@ class UndoQueueTest {
     void aFailedReleaseDisplacesTheUndoOfAnAcquireRequest() {
         Lease lease = engineFixture.acquire();
         loseAcquireAnswers();
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         fillQueue();
@@ -244,7 +249,7 @@ class UndoQueueTest {
 
     @Test
     void repeatedReleasesOfOneLeaseNeedOneUndo() {
-        engineFixture.backend.onRelease(step -> {
+        engineFixture.backend.onRelease(_ -> {
             throw ScriptedBackend.noAnswer();
         });
         Lease lease = engineFixture.acquire();
